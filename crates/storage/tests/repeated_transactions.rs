@@ -399,8 +399,18 @@ fn a_hole_before_the_newest_records_of_an_interleaved_log_is_refused() {
     }
 }
 
+/// 6 may have been committed, although 8 cannot have been applied.
+#[test]
+fn a_log_that_continues_the_history_is_not_left_out_for_a_later_hole() {
+    assert!(load(&directory(4, &[&[1, 2, 3, 4, 6, 8], &[5], &[EPOCH_2 + 1]])).is_err());
+}
+
 fn wrong_checksum(record: &mut [u8]) {
     record[7] ^= 1;
+}
+
+fn wrong_length(record: &mut [u8]) {
+    record[8] ^= 0x40;
 }
 
 /// Starts on snapshot 4, `earlier` with damage in the record at index `at`, and a log of 5 and 6.
@@ -422,6 +432,7 @@ fn damage_that_may_hide_transactions_after_the_snapshot_is_refused() {
             assert!(error.contains("log.1"), "{earlier:?} at {damaged}: {error}");
         }
     }
+    assert!(load_with_damage(&[1, 2, 3, 4, 7, 8], 4, wrong_length).is_err());
 }
 
 #[test]

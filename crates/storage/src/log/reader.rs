@@ -193,8 +193,8 @@ impl LogReader {
         Ok(self.unread.len() >= n)
     }
 
-    /// Whether a wrong checksum ends the log where records after `zxid` are, or would be. Other
-    /// unreadable bytes may be left from a crash: Java goes on with the next log at those.
+    /// Whether a wrong checksum or length ends the log where records after `zxid` are, or would be.
+    /// Other unreadable bytes may be left from a crash: Java goes on with the next log at those.
     pub(super) fn may_hide_records_after(mut self, zxid: Zxid) -> bool {
         let mut highest = Zxid::ZERO;
         loop {
@@ -205,7 +205,7 @@ impl LogReader {
             }
         }
         let tail = self.unreadable_after(zxid);
-        tail.is_whole_record().unwrap_or(true)
+        tail.has_wrong_checksum_or_length().unwrap_or(true)
             && (highest >= zxid || tail.has_later_record().unwrap_or(true))
     }
 

@@ -13,7 +13,6 @@ use proto::Zxid;
 use super::format::zxid_in;
 use super::reader::LogReader;
 use super::repeats::Header;
-use super::sort::can_sort;
 use crate::names::NamedFile;
 use crate::vfs::Vfs;
 
@@ -47,34 +46,17 @@ pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limit
     }
     let nearby = &logs[named.saturating_sub(EARLIER_LOGS_MAX)..=named];
     let mut accepted = vec![&logs[named]];
-    let mut interleaved = Vec::new();
     let mut strays = Vec::new();
     for log in search.candidates(&nearby[..nearby.len() - 1]) {
         match search.judge(log, &accepted, nearby) {
             Verdict::Redundant => {}
             Verdict::Stray => strays.push(log.clone()),
             Verdict::Needed => accepted.push(log),
-            Verdict::Interleaved => {
-                accepted.push(log);
-                interleaved.push(log.clone());
-            }
         }
     }
-    let all = from_oldest_accepted(logs, &accepted, &strays);
-    if interleaved.is_empty() || search.is_in_order(&all) || can_sort(vfs, &all, after, limits) {
-        return Selection { logs: all, strays };
-    }
-    strays.extend(interleaved);
-    Selection { logs: from_oldest_accepted(logs, &accepted, &strays), strays }
-}
-
-fn from_oldest_accepted(
-    logs: &[NamedFile],
-    accepted: &[&NamedFile],
-    strays: &[NamedFile],
-) -> Vec<NamedFile> {
     let without_strays = logs.iter().filter(|log| !strays.contains(log));
-    without_strays.skip_while(|log| !accepted.contains(log)).cloned().collect()
+    let logs = without_strays.skip_while(|log| !accepted.contains(log)).cloned().collect();
+    Selection { logs, strays }
 }
 
 /// The records of one log.
@@ -82,9 +64,6 @@ type Records = BTreeMap<Zxid, Header>;
 
 enum Verdict {
     Needed,
-    /// A later epoch may have dropped its records. It is needed only if all logs together are in
-    /// order or can be sorted.
-    Interleaved,
     Redundant,
     Stray,
 }
@@ -122,7 +101,10 @@ impl Search<'_> {
     fn judge(&self, log: &NamedFile, accepted: &[&NamedFile], nearby: &[NamedFile]) -> Verdict {
         let records: Records = self.headers(log).map(|it| (zxid_in(&it), it)).collect();
         let known: BTreeSet<Header> = accepted.iter().flat_map(|it| self.headers(it)).collect();
-        if records.iter().all(|(zxid, header)| *zxid <= self.after || known.contains(header)) {
+        let is_new = |header: &&Header| zxid_in(*header) > self.after && !known.contains(*header);
+        let added: Vec<Zxid> =
+            records.values().filter(is_new).map(|header| zxid_in(header)).collect();
+        if added.is_empty() {
             return Verdict::Redundant;
         }
         let is_read_by_java = self.first_for_java == Some(log);
@@ -139,31 +121,30 @@ impl Search<'_> {
         if accepted.iter().any(|other| candidate.contradicts(self.headers(other), None)) {
             return Verdict::Stray;
         }
-        let last_epoch = records.keys().next_back().map(|zxid| zxid.epoch());
-        let is_passed_over = known
-            .iter()
-            .copied()
-            .chain(self.later_headers())
-            .any(|it| Some(zxid_in(&it).epoch()) > last_epoch);
-        let linked = if is_passed_over { Verdict::Interleaved } else { Verdict::Needed };
         let others = || nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
+        let elsewhere: BTreeSet<Zxid> =
+            others().chain(self.later_headers()).map(|header| zxid_in(&header)).collect();
+        let read = known.iter().copied().chain(self.later_headers());
+        let last_epoch = read.map(|header| zxid_in(&header).epoch()).max();
+        // A later epoch has begun, and the record before this one is in no other log.
+        let is_abandoned = |zxid: &Zxid| {
+            let previous = Zxid(zxid.0 - 1);
+            let continues =
+                zxid.counter() <= 1 || previous == self.after || elsewhere.contains(&previous);
+            Some(zxid.epoch()) < last_epoch && !continues
+        };
+        if added.iter().all(is_abandoned) {
+            return Verdict::Stray;
+        }
         if others().any(|other| records.get(&zxid_in(&other)) == Some(&other)) {
-            return linked;
+            return Verdict::Needed;
         }
         // Threads that append in turns spread one history over logs that have no zxid in common.
         let is_disjoint = others().all(|other| !records.contains_key(&zxid_in(&other)));
         let is_linked = is_disjoint
             && records.contains_key(&log.zxid)
-            && (is_read_by_java
-                || candidate.has_hole_filled_by(others().chain(self.later_headers())));
-        if is_linked { linked } else { Verdict::Stray }
-    }
-
-    /// Whether the first copies of the later records ascend.
-    fn is_in_order(&self, logs: &[NamedFile]) -> bool {
-        let mut seen = BTreeSet::new();
-        let zxids = logs.iter().flat_map(|log| self.headers(log)).map(|header| zxid_in(&header));
-        zxids.filter(|zxid| *zxid > self.after && seen.insert(*zxid)).is_sorted()
+            && (is_read_by_java || candidate.has_hole_filled_by(&elsewhere));
+        if is_linked { Verdict::Needed } else { Verdict::Stray }
     }
 
     /// Ends at Oxkeeper's logs, which leave nothing out: they go on from the highest zxid.
@@ -222,8 +203,7 @@ impl Candidate<'_> {
         is_repeat && !is_settled && last.is_some_and(|it| it > end && it.epoch() < next.epoch())
     }
 
-    fn has_hole_filled_by(&self, headers: impl Iterator<Item = Header>) -> bool {
-        let others: BTreeSet<Zxid> = headers.map(|header| zxid_in(&header)).collect();
+    fn has_hole_filled_by(&self, others: &BTreeSet<Zxid>) -> bool {
         let neighbours = self.records.keys().zip(self.records.keys().skip(1));
         let mut holes = neighbours.map(|(before, next)| before.next().0..next.0);
         holes.any(|mut hole| !hole.is_empty() && hole.all(|zxid| others.contains(&Zxid(zxid))))

@@ -60,12 +60,6 @@ pub(crate) fn sort(
     Ok(true)
 }
 
-/// Whether only their order keeps these logs from being read.
-pub(super) fn can_sort(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limits) -> bool {
-    let options = RecoveryOptions { limits, ..RecoveryOptions::default() };
-    index(vfs, without_unfinished(vfs, logs, limits), after, &options).is_some()
-}
-
 fn without_unfinished<'a>(vfs: &dyn Vfs, logs: &'a [NamedFile], limits: Limits) -> &'a [NamedFile] {
     let Some((last, earlier)) = logs.split_last() else { return logs };
     match LogReader::open(vfs, &last.path, limits) {

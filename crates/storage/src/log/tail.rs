@@ -71,9 +71,12 @@ impl Unreadable<'_> {
         Ok(Err("the record's checksum or frame is wrong and no crash leaves it so".to_owned()))
     }
 
-    /// Whether the record has its length and its end mark, so that only its checksum is wrong.
-    pub(super) fn is_whole_record(&self) -> io::Result<bool> {
-        Ok(self.is_whole(&self.frame(self.at)?))
+    /// Whether the record is all there, or claims a length that no record can have.
+    pub(super) fn has_wrong_checksum_or_length(&self) -> io::Result<bool> {
+        let frame = self.frame(self.at)?;
+        let is_impossible =
+            |head: Head| head.length != 0 && head.frame_len(self.payload_max).is_none();
+        Ok(self.is_whole(&frame) || frame.first_chunk().map(Head::parse).is_some_and(is_impossible))
     }
 
     /// Whether a readable record with a zxid above `last_zxid` follows.
