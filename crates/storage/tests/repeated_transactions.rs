@@ -399,6 +399,14 @@ fn a_hole_before_the_newest_records_of_an_interleaved_log_is_refused() {
     }
 }
 
+#[test]
+fn the_repeat_that_ends_an_epoch_may_have_its_first_copy_in_a_third_log() {
+    for dropped in [&[3, 6][..], &[3, 6, 8]] {
+        let (_, seen) = load(&directory(4, &[&[1, 2, 5], dropped, &[4, 5, EPOCH_2 + 1]])).unwrap();
+        assert_eq!(seen.zxids()[4..], [5, EPOCH_2 + 1]);
+    }
+}
+
 /// 6 may have been committed, although 8 cannot have been applied.
 #[test]
 fn a_log_that_continues_the_history_is_not_left_out_for_a_later_hole() {

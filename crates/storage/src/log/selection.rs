@@ -108,9 +108,15 @@ impl Search<'_> {
             return Verdict::Redundant;
         }
         let is_read_by_java = self.first_for_java == Some(log);
+        // What Java does not read must fit the repeats of all earlier logs, not only its own.
+        let earlier = nearby.iter().filter(|it| !self.later.contains(it));
+        let in_earlier = earlier.flat_map(|it| self.headers(it)).map(|it| zxid_in(&it)).collect();
+        let in_log = records.keys().copied().collect();
+        let is_own = !self.is_from_java(log);
         let candidate =
-            Candidate { records: &records, is_own: !self.is_from_java(log), after: self.after };
-        if !is_read_by_java && candidate.contradicts(self.later_headers(), Some(self.after)) {
+            Candidate { records: &records, logged_before: &in_log, is_own, after: self.after };
+        let unread = Candidate { logged_before: &in_earlier, ..candidate };
+        if !is_read_by_java && unread.contradicts(self.later_headers(), Some(self.after)) {
             return Verdict::Stray;
         }
         // An empty log still has the name of the record that it was to begin with.
@@ -175,6 +181,8 @@ impl Search<'_> {
 /// An earlier log with records beyond `after`.
 struct Candidate<'a> {
     records: &'a Records,
+    /// A record with one of these zxids in a later log is a repeat.
+    logged_before: &'a BTreeSet<Zxid>,
     is_own: bool,
     after: Zxid,
 }
@@ -196,7 +204,7 @@ impl Candidate<'_> {
 
     fn has_dropped_between(&self, end: Zxid, next: Zxid) -> bool {
         // A record that only comes late does not tell where its epoch has ended.
-        let is_repeat = end <= self.after || self.records.contains_key(&end);
+        let is_repeat = end <= self.after || self.logged_before.contains(&end);
         // Oxkeeper logs a new epoch only after records that were committed.
         let is_settled = self.is_own && self.records.contains_key(&next);
         let last = self.records.range(..next).next_back().map(|(zxid, _)| *zxid);
