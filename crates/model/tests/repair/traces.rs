@@ -73,3 +73,10 @@ fn servers_of_two_ensembles_do_not_answer_each_other_without_end() {
     let trace = [Reconfigure(1), CrashAll, Start(4), Inject(2, Foreign(1)), Start(2)];
     replay(World::established(&[1, 2, 3, 4], None), &trace);
 }
+
+#[test]
+fn a_first_write_that_is_truncated_does_not_outweigh_foreign_data() {
+    let fault = Inject(1, Foreign(1));
+    let trace = [WriteOnlyTo(2), fault, Start(1), Disconnect(1), Start(2), Reconnect(1)];
+    assert_eq!(served(&replay(World::unused(), &trace)).len(), VOTERS.len());
+}

@@ -115,11 +115,15 @@ fn quorum_is_other_ensemble(
     own_id: u64,
     other_id: u64,
 ) -> Option<Cause> {
-    let has_their_data = |(_, report): (_, &Report)| {
-        EnsembleId::confirmed(report.ensemble()) == Some(other_id) && report.has_data()
+    let members = || {
+        let reports = present.iter().map(|(_, report)| report);
+        reports.filter(|report| EnsembleId::confirmed(report.ensemble()) == Some(other_id))
     };
+    // An intact member without data may win the next election, and truncate the first write.
+    let is_in_use = members().any(Report::has_data)
+        && members().all(|report| report.has_data() || !report.is_intact());
     // An ensemble without data does not outweigh this server: it is about to be superseded.
-    if has_data && !present.iter().any(has_their_data) {
+    if has_data && !is_in_use {
         return None;
     }
     Some(Cause::OtherEnsemble { own: own_id, others: other_id })
