@@ -120,7 +120,7 @@ config_value() {
   grep "^[[:space:]]*$1" "${2:-$ZOOCFG}" | sed -e 's/.*=//'
 }
 
-# --- Reading zoo.cfg by the rules of the server (crates/config/src/properties_file.rs).
+# --- Reading zoo.cfg by the rules of the server (crates/common/config/src/properties_file.rs).
 # The helpers work on bytes and leave their result in REPLY.
 
 # $1 without blanks at its ends, including no-break, zero-width and ideographic spaces.

@@ -24,7 +24,7 @@ const GROUPS: [&str; 7] = [
 const INTRODUCTION: &str = "\
 # Every setting
 
-<!-- Made by `cargo xtask docs` from crates/config/src/keys; edit there. -->
+<!-- Made by `cargo xtask docs` from crates/common/config/src/keys; edit there. -->
 
 This page lists every key of `zoo.cfg` and every property of ZooKeeper 3.9, and says for each
 whether Oxkeeper acts on it.

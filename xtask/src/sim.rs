@@ -34,7 +34,7 @@ pub struct Args {
     /// With --seed: leave these faults out, such as `0-7,9`. A seed that fails prints which.
     #[arg(long, requires = "seed", value_name = "FAULTS", value_parser = faults, default_value = "")]
     without: Faults,
-    /// Play this schedule and show everything that happens: a file of `crates/sim/schedules`.
+    /// Play this schedule and show everything that happens: a file of `crates/test/sim/schedules`.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["seed", "keep_going"])]
     schedule: Option<PathBuf>,
     /// Go on after a seed that failed, and show only which rule it broke.

@@ -1,4 +1,4 @@
-// Ports are claimed in blocks, as by crates/testkit/src/process/ports.rs, so that no other test process takes
+// Ports are claimed in blocks, as by crates/test/testkit/src/process/ports.rs, so that no other test process takes
 // the port of a stopped server.
 import { createSocket } from "node:dgram";
 import { createServer } from "node:net";

@@ -79,8 +79,8 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-impl From<jute::Error> for Error {
-    fn from(error: jute::Error) -> Self {
+impl From<proto::jute::Error> for Error {
+    fn from(error: proto::jute::Error) -> Self {
         Error::new(ErrorCode::MarshallingError)
             .because(format!("malformed reply from the server: {error}"))
     }

@@ -1,4 +1,4 @@
-use jute::Reader;
+use proto::jute::Reader;
 use proto::{Data, ErrorCode, MultiHeader, MultiRequest, OpCode, Request, Stat, SubRequest};
 
 use crate::path::Chroot;
@@ -224,7 +224,7 @@ fn read_result(header: MultiHeader, r: &mut Reader<'_>) -> Result<ReadResult, Er
     match OpCode::from_code(header.op) {
         Some(OpCode::GetData) => Ok(ReadResult::Data(r.buffer()?.into(), Stat::decode(r)?)),
         Some(OpCode::GetChildren) => {
-            let name = |r: &mut Reader<'_>| -> Result<String, jute::Error> {
+            let name = |r: &mut Reader<'_>| -> Result<String, proto::jute::Error> {
                 Ok(r.string()?.unwrap_or_default().into_owned())
             };
             Ok(ReadResult::Children(r.vector(name)?.unwrap_or_default()))

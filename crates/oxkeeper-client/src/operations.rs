@@ -1,6 +1,6 @@
 use std::borrow::Cow;
 
-use jute::Reader;
+use proto::jute::Reader;
 use proto::{
     AclList, AddWatchMode, Data, ErrorCode, Id, Reconfig, Request, Stat, WatcherKind, path::CONFIG,
 };
@@ -135,7 +135,7 @@ impl Client {
     /// The identities that the server has authenticated for this connection.
     pub fn who_am_i(&self) -> Pending<Vec<Id>> {
         self.request(&Request::WhoAmI, None, |r| {
-            let id = |r: &mut Reader<'_>| -> Result<Id, jute::Error> {
+            let id = |r: &mut Reader<'_>| -> Result<Id, proto::jute::Error> {
                 let (scheme, id) = (r.string()?, r.string()?);
                 Ok(Id { scheme: scheme.map(boxed), id: id.map(boxed) })
             };
@@ -271,7 +271,7 @@ fn data_and_stat(r: &mut Reader<'_>) -> Result<(Data, Stat), Error> {
 }
 
 pub(crate) fn strings(r: &mut Reader<'_>) -> Result<Vec<String>, Error> {
-    let string = |r: &mut Reader<'_>| -> Result<String, jute::Error> {
+    let string = |r: &mut Reader<'_>| -> Result<String, proto::jute::Error> {
         Ok(r.string()?.unwrap_or_default().into_owned())
     };
     Ok(r.vector(string)?.unwrap_or_default())

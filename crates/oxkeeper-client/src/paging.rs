@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 
-use jute::Reader;
+use proto::jute::Reader;
 use proto::{ErrorCode, PageCursor, PageRequest, Request, Stat, Zxid};
 
 use crate::machine::Watched;

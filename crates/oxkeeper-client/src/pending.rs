@@ -2,7 +2,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use jute::Reader;
+use proto::jute::Reader;
 use tokio::sync::oneshot;
 
 use crate::Error;
@@ -88,7 +88,7 @@ pub(crate) fn body<T>(
     move |reply| {
         let body = reply?;
         // The frame was bounded when it was received.
-        let limits = jute::Limits { max_buffer_bytes: body.len(), extra_bytes: 0 };
+        let limits = proto::jute::Limits { max_buffer_bytes: body.len(), extra_bytes: 0 };
         read(&mut Reader::with_limits(&body, limits))
     }
 }

@@ -59,7 +59,7 @@ pub(crate) enum Command {
     /// Count the nodes and bytes below each node of a snapshot
     #[command(after_help = examples::SNAPSHOT_SUMMARY)]
     SnapshotSummary(Tool),
-    Doctor(doctor::Args),
+    Doctor(commands::doctor::Args),
     Migrate(migrate::Command),
     AcceptDataLoss(AcceptDataLoss),
     /// Benchmark a server

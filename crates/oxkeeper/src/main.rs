@@ -27,6 +27,7 @@ mod word;
 use std::process::ExitCode;
 
 use crate::cli::{Cli, Command};
+use apache_tools::toolkit;
 
 /// Half the memory of the system's allocator under many small nodes, and less time.
 #[global_allocator]
@@ -54,7 +55,7 @@ fn main() -> ExitCode {
         Some(Command::Snapshot(tool)) => tool.run(toolkit::snapshot),
         Some(Command::SnapshotCompare(tool)) => tool.run(toolkit::snapshot_compare),
         Some(Command::SnapshotSummary(tool)) => tool.run(toolkit::snapshot_summary),
-        Some(Command::Doctor(args)) => doctor::main(&args).into(),
+        Some(Command::Doctor(args)) => commands::doctor::main(&args).into(),
         Some(Command::Migrate(migrate)) => migrate.run(),
         Some(Command::AcceptDataLoss(accept)) => accept.run(),
         Some(Command::AwaitStart(start)) => start.run(),

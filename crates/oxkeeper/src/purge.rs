@@ -41,7 +41,7 @@ impl Purge {
             }
             return ExitCode::FAILURE;
         }
-        match purge(&OsVfs, &dirs, retain, jute::Limits::default()) {
+        match purge(&OsVfs, &dirs, retain, proto::jute::Limits::default()) {
             Ok(removed) => {
                 for file in &removed {
                     // The files are the result, whoever reads the report.

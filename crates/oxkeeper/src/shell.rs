@@ -30,6 +30,6 @@ pub(crate) struct Shell {
 
 impl Shell {
     pub(crate) fn run(self) -> ExitCode {
-        shell::main(self.words, &version().full())
+        apache_tools::shell::main(self.words, &version().full())
     }
 }

@@ -1,8 +1,8 @@
 use std::io;
 use std::process::ExitCode;
 
+use apache_tools::toolkit::{Console, Settings};
 use clap::Args;
-use toolkit::{Console, Settings};
 
 /// The arguments of an offline tool, which parses them as Apache's tool does.
 #[derive(Debug, Args)]

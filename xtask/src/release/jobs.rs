@@ -15,7 +15,7 @@ pub(super) const LONG: &str = "cargo xtask test --long";
 
 /// What the scripts in `interop` share.
 const INTEROP: &str = ":(glob)interop/* bin conf";
-const WITHOUT_DIFFERENTIAL: &str = ":!crates/conformance/src/differential";
+const WITHOUT_DIFFERENTIAL: &str = ":!crates/test/conformance/src/differential";
 const DISTRIBUTION: &str = "xtask/src/dist packaging deploy bin conf Dockerfile";
 
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
@@ -124,9 +124,9 @@ pub(super) fn all(root: &Path) -> Result<Vec<Job>> {
 }
 
 fn model() -> Job {
-    Job::new("model", "crates/model/full.sh")
+    Job::new("model", "crates/test/model/full.sh")
         .compiles("oxkeeper-peer")
-        .reads("crates/model")
+        .reads("crates/test/model")
         .figure("States of the repair model", r"repair model: (\d+) states")
         .figure("States of the session model", r"session model: (\d+) states")
 }
@@ -220,7 +220,7 @@ fn fuzz(root: &Path) -> Result<Vec<Job>> {
     let job = |(target, _)| {
         Job::new(&format!("fuzz-{target}"), &format!("fuzz/run.sh 600 {target}"))
             .compiles("oxkeeper-conformance")
-            .reads("fuzz :!crates/testkit")
+            .reads("fuzz :!crates/test/testkit")
             .reads(WITHOUT_DIFFERENTIAL)
             .figure(&format!("Fuzzer inputs, {target}"), r"number_of_executed_units: +(\d+)")
     };

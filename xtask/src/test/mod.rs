@@ -16,7 +16,6 @@ use testkit::java::{BUILT_BINARY_VARIABLE, ox_binary, target_dir};
 use testkit::{extensions, io_threads};
 
 use crate::process::build_workspace;
-use crate::tidy::layers::SANS_IO;
 pub use jobs::skipped_tests;
 use jobs::{Finished, Job, Outcome, Queue, Variables};
 use nextest::Nextest;
@@ -28,8 +27,9 @@ pub const PEER_MISSING: u8 = 2;
 /// Prefixes of the names of long jobs. They start first, so that none runs alone at the end.
 const LONGEST: &[&str] = &["Apache", "differential", "Kerberos", "zkCli"];
 
-/// Besides the sans-IO crates, these have no test that starts a server.
-const WITHOUT_SERVERS: [&str; 3] = ["sim", "storage", "persistence"];
+/// These crates have no test that starts a server.
+const WITHOUT_SERVERS: &str =
+    "proto|tree|membership|zab|kerberos|sasl|rbac|peer|sim|storage|persistence";
 
 /// How often each kill -9 test kills its server in a long run.
 const LONG_KILL9_ROUNDS: &str = "50";
@@ -207,8 +207,7 @@ impl Args {
 
     /// The selected Rust tests as a filter of nextest; `None` if the group has none.
     fn rust_filter(&self, with_core: bool) -> Option<String> {
-        let core =
-            format!("package(/^oxkeeper-({})$/)", [SANS_IO, &WITHOUT_SERVERS].concat().join("|"));
+        let core = format!("package(/^oxkeeper-({WITHOUT_SERVERS})$/)");
         let group = match self.group {
             None if with_core => "all()".to_owned(),
             None | Some(Group::Rust) => format!("not {core}"),

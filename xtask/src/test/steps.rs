@@ -201,7 +201,7 @@ mod tests {
                     read(&format!("{stem}.rs")).or_else(|_| read(&format!("{stem}/mod.rs")));
                 source.is_ok_and(|source| source.contains(&format!("fn {function}()")))
             };
-            assert!(["conformance", "oxkeeper", "sim"].into_iter().any(has_it), "{test}");
+            assert!(["test/conformance", "oxkeeper", "test/sim"].into_iter().any(has_it), "{test}");
         }
     }
 }

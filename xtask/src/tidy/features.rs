@@ -14,7 +14,7 @@ pub fn check(packages: &[Package]) -> Result<Vec<String>> {
     for Package { name, .. } in packages.iter().filter(|package| package.is_ours()) {
         for variant in variants(&format!("--package={name}"))?.difference(&shared) {
             breaches.push(format!(
-                "{name}: compiles {variant} again; list it in crates/workspace-hack with the \
+                "{name}: compiles {variant} again; list it in crates/test/workspace-hack with the \
                  features of `cargo tree --workspace -f '{{p}} {{f}}'`, and make that crate a \
                  dev-dependency"
             ));

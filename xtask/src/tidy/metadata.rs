@@ -1,4 +1,4 @@
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
@@ -9,6 +9,8 @@ use serde::Deserialize;
 pub struct Package {
     /// Its name.
     pub name: String,
+    /// Its `Cargo.toml`.
+    pub manifest_path: PathBuf,
     /// Where it comes from; none for our own.
     pub source: Option<String>,
     /// The native library that it links.
@@ -26,21 +28,7 @@ pub struct Target {
     pub doctest: bool,
 }
 
-/// The folder name of one of our packages; other names are unchanged.
-pub fn short_name(package: &str) -> &str {
-    match package {
-        // It re-exports oxkeeper-client under that package's former name.
-        "client" => "client-compat",
-        _ => package.strip_prefix("oxkeeper-").unwrap_or(package),
-    }
-}
-
 impl Package {
-    /// Its name without the project's prefix.
-    pub fn short_name(&self) -> &str {
-        short_name(&self.name)
-    }
-
     /// Whether it is part of this workspace.
     pub fn is_ours(&self) -> bool {
         self.source.is_none()

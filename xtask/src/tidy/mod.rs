@@ -1,7 +1,7 @@
 //! `cargo xtask tidy`: rules that the compiler does not check.
 
 mod features;
-pub mod layers;
+mod layers;
 pub mod metadata;
 mod server_layers;
 mod sources;
@@ -16,7 +16,7 @@ use testkit::java::workspace_root;
 pub fn run() -> Result<ExitCode> {
     let root = workspace_root();
     let packages = metadata::read(&root)?;
-    let mut breaches = layers::check(&packages);
+    let mut breaches = layers::check(&root, &packages);
     breaches.extend(features::check(&packages)?);
     breaches.extend(sources::check(&root)?);
     breaches.extend(crate::docs::check(&root));

@@ -8,7 +8,7 @@ const LAYERS: &[&str] = &[
 
 /// Violations in one source file of the workspace.
 pub fn check(file: &str, code: &str) -> Vec<String> {
-    let Some(path) = file.strip_prefix("crates/server/src/") else { return Vec::new() };
+    let Some(path) = file.strip_prefix("crates/server/server/src/") else { return Vec::new() };
     let Some(own) = layer(path) else {
         return vec![format!("{file}: its module is missing from xtask's server layers")];
     };
@@ -31,10 +31,10 @@ mod tests {
 
     #[test]
     fn imports_go_down_only() {
-        let file = "crates/server/src/pipeline/core.rs";
+        let file = "crates/server/server/src/pipeline/core.rs";
         let breaches = check(file, "use crate::shared::Shared;\nuse crate::admin::Version;");
         assert_eq!(breaches, [format!("{file}: must not import crate::admin")]);
-        assert_eq!(check("crates/server/src/misc.rs", "").len(), 1);
-        assert!(check("crates/zab/src/lib.rs", "use crate::admin;").is_empty());
+        assert_eq!(check("crates/server/server/src/misc.rs", "").len(), 1);
+        assert!(check("crates/core/zab/src/lib.rs", "use crate::admin;").is_empty());
     }
 }

@@ -67,7 +67,7 @@ fn check_source(file: &str, text: &str) -> Vec<String> {
     let code = without_comments(text);
     let mut breaches = find(file, &code, NOWHERE.iter().copied());
     breaches.extend(server_layers::check(file, &code));
-    let sans_io = SANS_IO.iter().any(|name| file.starts_with(&format!("crates/{name}/src/")));
+    let sans_io = file.starts_with(SANS_IO) && file.contains("/src/");
     if sans_io && !is_test_file(file) {
         let product = code.split("#[cfg(test)]").next().unwrap_or_default();
         breaches.extend(find(file, product, NOT_SANS_IO.iter().copied()));
@@ -128,20 +128,20 @@ mod tests {
     #[test]
     fn clocks_are_found_below_the_line_and_only_there() {
         let text = "use std::time::Instant;\n// std::fs is not used\nfn f() {}\n#[cfg(test)]\nmod tests { use std::fs; }";
-        assert_eq!(check_source("crates/peer/src/a.rs", text).len(), 1);
-        assert!(check_source("crates/server/src/clock.rs", text).is_empty());
-        assert!(check_source("crates/peer/tests/a.rs", text).is_empty());
+        assert_eq!(check_source("crates/core/peer/src/a.rs", text).len(), 1);
+        assert!(check_source("crates/server/server/src/clock.rs", text).is_empty());
+        assert!(check_source("crates/core/peer/tests/a.rs", text).is_empty());
     }
 
     #[test]
     fn unfinished_code_is_found_everywhere() {
         let text = format!("fn f() {{ {}) }}", NOWHERE[0].0);
-        assert_eq!(check_source("crates/server/tests/a.rs", &text).len(), 1);
+        assert_eq!(check_source("crates/server/server/tests/a.rs", &text).len(), 1);
     }
 
     #[test]
     fn grouped_imports_are_seen() {
         let text = "use std::collections::{BTreeMap,\n    HashMap};";
-        assert_eq!(check_source("crates/tree/src/a.rs", text).len(), 1);
+        assert_eq!(check_source("crates/core/tree/src/a.rs", text).len(), 1);
     }
 }

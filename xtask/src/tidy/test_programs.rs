@@ -9,9 +9,12 @@ pub fn check(files: &BTreeMap<String, String>) -> Vec<String> {
     for (file, text) in files {
         let Some(stem) = file.strip_suffix(".rs") else { continue };
         let parts: Vec<&str> = stem.split('/').collect();
-        let ["crates", package, place @ ..] = &parts[..] else { continue };
+        let top = parts.iter().position(|part| ["src", "tests"].contains(part));
+        let Some(top) = top.filter(|_| parts[0] == "crates") else { continue };
+        let package = parts[..top].join("/");
+        let place = &parts[top..];
         let has_line = |path: &str, wanted: &str| {
-            let text = files.get(&format!("crates/{package}/{path}"));
+            let text = files.get(&format!("{package}/{path}"));
             text.is_some_and(|text| text.lines().any(|line| line == wanted))
         };
         let is_off = |setting: &str| has_line("Cargo.toml", &format!("{setting} = false"));
@@ -32,7 +35,7 @@ pub fn check(files: &BTreeMap<String, String>) -> Vec<String> {
                 report(format!("its tests do not run; add `mod {name};` to tests/main.rs"));
             }
             ["tests", _] | ["tests", _, "main"] if !is_off("autotests") => {
-                if let Some(first) = programs.insert(*package, file) {
+                if let Some(first) = programs.insert(package.clone(), file) {
                     report(format!("is a second test program; merge it with {first}"));
                 }
             }
@@ -66,8 +69,8 @@ mod tests {
             ("a/tests/forgotten.rs", ""),
             ("a/tests/listed/mod.rs", ""),
             ("a/tests/main.rs", "mod listed;"),
-            ("b/tests/first/main.rs", ""),
-            ("b/tests/second.rs", ""),
+            ("layer/b/tests/first/main.rs", ""),
+            ("layer/b/tests/second.rs", ""),
         ];
         let files = files.map(|(path, text)| (format!("crates/{path}"), text.to_owned()));
         let breaches = check(&files.into());

@@ -93,7 +93,7 @@ impl ClickHouse<'_> {
     fn send<T>(
         &self,
         change: &Change<'_>,
-        read: impl FnOnce(&mut jute::Reader<'_>) -> Result<T, Error> + Send + 'static,
+        read: impl FnOnce(&mut proto::jute::Reader<'_>) -> Result<T, Error> + Send + 'static,
     ) -> Pending<T> {
         let client = self.reads.client;
         match change.part(client.chroot()) {

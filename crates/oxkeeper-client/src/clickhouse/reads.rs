@@ -1,7 +1,7 @@
 use std::borrow::Cow;
 
-use jute::Reader;
 use proto::clickhouse::{ListFilter, ListRequest, Operation};
+use proto::jute::Reader;
 use proto::{Data, MultiRequest, OpCode, Request, Stat, SubRequest};
 
 use super::ClickHouse;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use jute::Reader;
+use proto::jute::Reader;
 use proto::{ConnectRequest, ConnectResponse, ErrorCode, OpCode, Request, xid};
 
 use super::Output;

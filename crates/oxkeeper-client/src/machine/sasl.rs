@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use jute::Reader;
+use proto::jute::Reader;
 use proto::{OpCode, ReplyHeader, Request};
 
 use super::Output;

@@ -247,7 +247,7 @@ impl<T> Machine<T> {
     }
 
     fn on_packet(&mut self, frame: &[u8]) -> Result<(), ProtocolError> {
-        let mut reader = jute::Reader::new(frame);
+        let mut reader = proto::jute::Reader::new(frame);
         let header = ReplyHeader::decode(&mut reader)?;
         match header.xid {
             xid::PING => Ok(()),
@@ -359,8 +359,8 @@ impl<T> Machine<T> {
 #[derive(Debug)]
 pub(super) struct ProtocolError;
 
-impl From<jute::Error> for ProtocolError {
-    fn from(_: jute::Error) -> Self {
+impl From<proto::jute::Error> for ProtocolError {
+    fn from(_: proto::jute::Error) -> Self {
         ProtocolError
     }
 }
@@ -372,7 +372,7 @@ pub(super) fn put_length(out: &mut Vec<u8>, length: usize) {
 
 fn is_last_page(reply: &Reply) -> bool {
     let end = reply.as_ref().ok().and_then(|body| body.last_chunk::<{ PageCursor::LEN }>());
-    end.is_some_and(|end| PageCursor::decode_next(&mut jute::Reader::new(end)) == Ok(None))
+    end.is_some_and(|end| PageCursor::decode_next(&mut proto::jute::Reader::new(end)) == Ok(None))
 }
 
 fn code_after(state: State) -> i32 {

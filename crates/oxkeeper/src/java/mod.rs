@@ -12,6 +12,7 @@ use crate::serve;
 use crate::tool;
 use crate::version::{self, version};
 use crate::word::Word;
+use apache_tools::toolkit;
 use command_line::CommandLine;
 
 const PACKAGE: &str = "org.apache.zookeeper.";
@@ -41,7 +42,9 @@ pub(crate) fn run() -> Option<ExitCode> {
 fn run_class(flags: Vec<String>, class: &str, args: Vec<String>) -> ExitCode {
     match class.strip_prefix(PACKAGE).unwrap_or_default() {
         "server.quorum.QuorumPeerMain" | "server.ZooKeeperServerMain" => serve(flags, args),
-        "ZooKeeperMain" => shell::main(flags.into_iter().chain(args), &version().full()),
+        "ZooKeeperMain" => {
+            apache_tools::shell::main(flags.into_iter().chain(args), &version().full())
+        }
         "client.FourLetterWordMain" => match Word::from_args(&args) {
             Some(Ok(word)) => word.run(&flags),
             Some(Err(error)) => {

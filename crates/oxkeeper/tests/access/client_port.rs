@@ -1,7 +1,7 @@
 //! The table of the client port's opcodes.
 
-use jute::Put;
 use proto::clickhouse::{ANY_STAT, ListRequest, Operation};
+use proto::jute::Put;
 use proto::{ErrorCode, OpCode, Request};
 use testkit::client::Client;
 use testkit::client::request::{self, Part};

@@ -6,8 +6,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use jute::{Put, Reader};
 use proto::OpCode;
+use proto::jute::{Put, Reader};
 use testkit::client::{self, Client, frame, put_frame, request};
 
 use super::probe::{Probe, quantile};

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use bench::Report;
-use jute::Put;
 use mio::unix::SourceFd;
 use mio::{Events, Interest, Poll, Token};
+use proto::jute::Put;
 use proto::{ConnectResponse, ErrorCode, OpCode, ReplyHeader, SessionId, Zxid};
 use rustix::fd::AsRawFd;
 use testkit::process::loopback;

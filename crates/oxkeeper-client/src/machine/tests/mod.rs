@@ -5,8 +5,8 @@ mod sasl;
 
 use std::time::{Duration, Instant};
 
-use jute::{Put, Reader};
 use proptest::prelude::*;
+use proto::jute::{Put, Reader};
 use proto::{
     AddWatchMode, ConnectRequest, ConnectResponse, ErrorCode, EventKind, OpCode, ReplyHeader,
     Request, RequestHeader, SessionId, WatcherEvent, Zxid, xid,

@@ -1,0 +1,56 @@
+//! The shell for ZooKeeper-compatible servers: what `zkCli.sh` starts.
+//!
+//! Its commands, their output and their exit codes are those of the Java shell of release 3.9.6;
+//! `interop/zkcli` compares the two. It also prints JSON (`--json`) and has some
+//! commands of its own, listed by `help`.
+//!
+//! [`main`] reads the options, `interpreter` runs lines, `commands` implements them.
+
+mod catalog;
+mod commands;
+mod connect_notice;
+mod console;
+mod examples;
+mod export_file;
+mod failure;
+mod format;
+mod history;
+mod input;
+mod interpreter;
+mod records;
+mod snapshot_export;
+mod startup;
+mod tokenize;
+
+use std::process::ExitCode;
+
+use console::Console;
+use interpreter::Shell;
+use startup::Startup;
+
+/// Runs the shell with its command-line arguments. `version` is the output of the `version`
+/// command.
+pub fn main(words: impl IntoIterator<Item = String>, version: &str) -> ExitCode {
+    let startup =
+        Startup::parse(words).unwrap_or_else(|error| command_line::exit_with_usage(&error));
+    let console = Console::new(startup.is_json);
+    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+        Ok(runtime) => runtime,
+        Err(error) => {
+            console.stderr(format!("Cannot start the I/O runtime: {error}"));
+            return ExitCode::FAILURE;
+        }
+    };
+    let code = runtime.block_on(async {
+        match Shell::start(startup, version, console).await {
+            Ok(shell) => shell.run().await,
+            Err(failure) => {
+                console.failure(&failure);
+                failure.exit_code
+            }
+        }
+    });
+    // The input thread may still be blocked in a read.
+    runtime.shutdown_background();
+    ExitCode::from(code)
+}

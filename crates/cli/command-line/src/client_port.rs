@@ -1,0 +1,138 @@
+//! All that is needed to reach the client ports of an ensemble.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use client::{Options, Server, Session};
+use futures_util::future::join_all;
+use net::Ports;
+use recipes::ClientSource;
+use tls::rustls::ClientConfig;
+
+use crate::addressing::{parse_servers, split_chroot};
+use crate::client_settings::ClientSettings;
+use crate::connection::Connection;
+use crate::failure::Failure;
+use crate::output::Output;
+use crate::tls_probe::speaks_tls;
+
+const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
+/// For a question that needs no session.
+pub(crate) const ASK_TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Clone)]
+pub struct ClientPort {
+    /// The connect string.
+    pub servers: String,
+    /// `None` for plain text.
+    pub tls: Option<Arc<ClientConfig>>,
+    /// Schemes with their credentials.
+    pub logins: Vec<(String, String)>,
+    pub session_timeout: Option<Duration>,
+    pub settings: ClientSettings,
+}
+
+impl ClientPort {
+    /// The same login for other servers.
+    #[must_use]
+    pub fn at(&self, servers: &str) -> Self {
+        ClientPort { servers: servers.to_owned(), ..self.clone() }
+    }
+
+    #[must_use]
+    pub fn without_chroot(&self) -> Self {
+        self.at(split_chroot(&self.servers).0)
+    }
+
+    pub(crate) fn timeout(&self) -> Duration {
+        self.session_timeout.unwrap_or(SESSION_TIMEOUT)
+    }
+
+    /// Starts connecting.
+    pub fn open(&self, output: Output) -> Result<Connection, Failure> {
+        self.open_with(Options::new(), output)
+    }
+
+    /// Starts connecting, also if this machine is at its limit of connections.
+    pub fn open_for_administration(&self, output: Output) -> Result<Connection, Failure> {
+        let session =
+            Session { password: admin_types::ADMINISTRATION_PASSWORD, ..Session::default() };
+        self.open_with(Options::new().resume(session), output)
+    }
+
+    fn open_with(&self, options: Options, output: Output) -> Result<Connection, Failure> {
+        let login = self.settings.login().map_err(Failure::invalid)?;
+        let options = self.tls.clone().into_iter().fold(options, Options::tls);
+        let options = login.into_iter().fold(options, Options::login);
+        let source =
+            ClientSource::reconnecting(options.session_timeout(self.timeout()), &self.servers)
+                .map_err(|error| Failure::invalid(format!("invalid --servers: {error}")))?;
+        for (scheme, credentials) in &self.logins {
+            source.add_auth(scheme, credentials.as_bytes());
+        }
+        Ok(Connection::new(source, self.clone(), output))
+    }
+
+    /// Sends a four-letter word. The error completes a sentence that begins with the server.
+    pub async fn ask(&self, server: &Server, word: &str) -> Result<String, String> {
+        let (Server { host, port }, tls, word) =
+            (server.clone(), self.tls.clone(), word.to_owned());
+        let asking = tokio::task::spawn_blocking(move || match tls {
+            Some(tls) => net::ask_word_tls(&host, port, &word, ASK_TIMEOUT, tls),
+            None => net::ask_word(&host, port, &word, ASK_TIMEOUT),
+        });
+        let answer = asking.await.map_err(|error| error.to_string())?;
+        let cause = match answer {
+            // A TLS alert begins with a control character.
+            Ok(text) if text.starts_with(|c: char| c != '\u{15}') => return Ok(text),
+            Ok(text) if text.is_empty() && speaks_tls(server).await != Some(true) => {
+                return Ok(text);
+            }
+            Ok(_) => "it has closed the connection".to_owned(),
+            Err(error) if error.is_unreachable() => {
+                return Err(format!("cannot be reached ({})", error.cause()));
+            }
+            Err(error) => error.cause().to_string(),
+        };
+        let mismatch = self.at(&server.to_string()).tls_mismatch().await;
+        Err(format!("does not answer ({})", mismatch.unwrap_or(cause + self.tls_advice())))
+    }
+
+    /// `None` if the server does not tell them.
+    pub async fn ask_ports(&self, server: &Server) -> Result<Option<Ports>, String> {
+        let word = format!("srvr{}", String::from_utf8_lossy(Ports::ARGUMENT));
+        let began = Instant::now();
+        match self.ask(server, &word).await {
+            Ok(answer) => Ok(Ports::parse(&answer)),
+            // Java may reset a connection that has unread bytes.
+            Err(_) if began.elapsed() < ASK_TIMEOUT && self.ask(server, "srvr").await.is_ok() => {
+                Ok(None)
+            }
+            Err(problem) => Err(problem),
+        }
+    }
+
+    /// The cause and the next step, if the servers that answer differ from this side in their use of TLS.
+    pub async fn tls_mismatch(&self) -> Option<String> {
+        let servers = parse_servers(&self.servers).ok()?;
+        let answers: Vec<bool> =
+            join_all(servers.iter().map(speaks_tls)).await.into_iter().flatten().collect();
+        let text = match self.tls {
+            Some(_) => "this port does not use TLS; name the secure port, or pass --tls=false",
+            None => {
+                "this port uses TLS; pass --cacert, and --cert if it needs a client certificate, or --tls-dir"
+            }
+        };
+        let differs = |speaks_tls: &bool| *speaks_tls != self.tls.is_some();
+        (!answers.is_empty() && answers.iter().all(differs)).then(|| text.to_owned())
+    }
+
+    /// What to add to the cause of a failed connection.
+    pub(crate) fn tls_advice(&self) -> &'static str {
+        if self.tls.is_some() {
+            "; for TLS, check --cacert, --cert, --key and the clock"
+        } else {
+            ""
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Gathers what all members have refused: reads where the client is, and writes on the leader.
+
+use std::collections::BTreeMap;
+
+use admin_types::query::Query;
+use command_line::{Failure, Output, Target};
+use rbac::Mode;
+use rbac_client::report::{self, Refusal, ServerRefusals};
+use tenancy_client::ensemble::Ensemble;
+
+#[derive(Default)]
+pub(super) struct Refusals {
+    pub(super) servers: Vec<ServerRefusals>,
+}
+
+impl Refusals {
+    pub(super) async fn gather(target: &Target, output: Output) -> Result<Self, Failure> {
+        let port = target.client_port(output).await?.without_chroot();
+        let mut ensemble = Ensemble::at(port, output)?;
+        let mut servers = Vec::new();
+        // The reports of the load name the members.
+        for answer in ensemble.ask(&Query::default()).await {
+            let status = match (answer.report, ensemble.client(&answer.address)) {
+                (Ok(_), Ok(client)) => report::status(&client).await.map_err(|it| it.message),
+                (Err(why), _) | (_, Err(Failure { message: why, .. })) => Err(why),
+            };
+            servers.push(ServerRefusals::new(answer.id, answer.address, status));
+        }
+        ensemble.close().await;
+        Ok(Refusals { servers })
+    }
+
+    pub(super) fn lines(&self, mode: Mode) -> Vec<String> {
+        let mut counts = BTreeMap::<String, u64>::new();
+        for refusal in self.servers.iter().flat_map(|server| &server.refusals) {
+            *counts.entry(describe(refusal)).or_default() += refusal.count;
+        }
+        let heading = if mode == Mode::Enabled { "Refused" } else { "Would have been refused" };
+        let mut lines =
+            vec![format!("{heading}:{}", if counts.is_empty() { " nobody" } else { "" })];
+        lines.extend(counts.iter().map(|(what, count)| {
+            format!("  {what} ({count} {})", if *count == 1 { "time" } else { "times" })
+        }));
+        if let unlisted @ 1.. = self.servers.iter().map(|it| it.unlisted_refusals).sum::<u64>() {
+            lines.push(format!("  and {unlisted} requests of further clients"));
+        }
+        lines
+    }
+
+    pub(super) fn require_all(&self) -> Result<(), Failure> {
+        let reason =
+            |it: &ServerRefusals| it.error.as_ref().map(|why| format!("{}: {why}", it.address));
+        let reasons: Vec<_> = self.servers.iter().filter_map(reason).collect();
+        match reasons.is_empty() {
+            true => Ok(()),
+            false => Err(Failure::new(format!("the report is incomplete. {}", reasons.join(". ")))),
+        }
+    }
+}
+
+fn describe(Refusal { address, identities, action, path, .. }: &Refusal) -> String {
+    let who = if identities.is_empty() { "anonymous".to_owned() } else { identities.join(", ") };
+    let what = match (&**action, path) {
+        (permission, Some(path)) => format!("{permission} in {path}"),
+        ("login", None) => "wrong password".to_owned(),
+        (other, None) => other.to_owned(),
+    };
+    format!("{who} from {address}: {what}")
+}

@@ -1,0 +1,79 @@
+//! The slowest requests as text.
+
+use admin_types::slow::{KEPT_MINUTES, SlowRequest, THRESHOLD_MAX_MS};
+use command_line::{Failure, duration_with_unit, escape_controls, time_text};
+use tenancy_client::incidents::{remark, slow_requests};
+use tenancy_client::load::Answer;
+
+use super::table::{List, endpoint, number};
+
+const HEADINGS: [&str; 8] =
+    ["TOTAL ms", "QUEUE", "LIMIT", "LEADER", "LOG SYNC", "QUORUM", "APPLY", " SEND"];
+
+pub(super) fn lists(answers: &[Answer], rows: usize) -> [List; 2] {
+    let server = |answer: &Answer| {
+        let threshold = answer.report.as_ref().ok().and_then(|report| {
+            let (id, threshold_ms) = (report.server, report.slow.as_ref()?.threshold_ms);
+            Some(format!("server {id} at {} keeps requests from {threshold_ms} ms", answer.address))
+        });
+        threshold.into_iter().chain(remark(answer)).map(|line| escape_controls(&line))
+    };
+    let mut requests = Vec::from_iter(slow_requests(answers, rows).iter().map(row));
+    if requests.is_empty() {
+        requests.push(format!(
+            "None in the last {KEPT_MINUTES} minutes; --threshold keeps faster ones."
+        ));
+    }
+    [
+        List {
+            name: "SERVER",
+            heading: "SERVER".to_owned(),
+            rows: answers.iter().flat_map(server).collect(),
+        },
+        List {
+            name: "REQUEST",
+            heading: format!("{}  REQUEST", HEADINGS.join(" ")),
+            rows: requests,
+        },
+    ]
+}
+
+fn row(request: &SlowRequest) -> String {
+    let SlowRequest { time, kind, path, client, answered, total_ms, stages } = request;
+    let cell = |(ms, heading): (f64, &str)| format!("{:>1$} ", number(ms), heading.len());
+    let cells: String =
+        [*total_ms].into_iter().chain(stages.values()).zip(HEADINGS).map(cell).collect();
+    let path = path.as_ref().map(|path| format!(" {path}")).unwrap_or_default();
+    let identities: String = client.identities.iter().map(|it| format!(" {it}")).collect();
+    escape_controls(&format!(
+        "{cells} {kind}{path}{} from {}{identities} session {} on {} at {}",
+        if *answered { "" } else { " (unanswered)" },
+        endpoint(client),
+        client.session,
+        client.server,
+        time_text(*time)
+    ))
+}
+
+/// Fails unless every server that reported `before` has taken the threshold.
+pub(super) fn require_confirmed(before: &[Answer], answers: &[Answer]) -> Result<(), Failure> {
+    let reason = |it: &Answer| it.report.as_ref().err().map(|why| format!("{}: {why}", it.address));
+    let reasons = Vec::from_iter(answers.iter().filter_map(reason));
+    let (all, done) =
+        (before.iter().flat_map(|it| &it.report).count(), answers.len() - reasons.len());
+    match done >= all {
+        true => Ok(()),
+        false => Err(Failure::new(format!(
+            "{done} of {all} servers have confirmed the threshold. {}",
+            reasons.join(". ")
+        ))),
+    }
+}
+
+pub(super) fn threshold_ms(text: &str) -> Result<u32, String> {
+    let whole = duration_with_unit(text).ok().filter(|it| it.subsec_nanos() % 1_000_000 == 0);
+    let threshold_ms = whole.and_then(|it| u32::try_from(it.as_millis()).ok());
+    threshold_ms.filter(|ms| *ms <= THRESHOLD_MAX_MS).ok_or_else(|| {
+        "expected whole milliseconds with a unit, such as 50ms or 2s, up to 1h".to_owned()
+    })
+}

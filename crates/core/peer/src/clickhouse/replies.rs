@@ -1,0 +1,150 @@
+//! The replies to writes of the dialect.
+//!
+//! A transaction does not say which operations it came from, so the client's server remembers them
+//! until it answers.
+
+use std::collections::BTreeMap;
+use std::num::NonZeroU64;
+use std::sync::Arc;
+
+use proto::jute::Put;
+use proto::{ErrorCode, MultiHeader, OpCode, Request, SubRequest, Txn, TxnRecord};
+use tree::Applied;
+
+use crate::apply::{put_multi_result, put_multi_results};
+use crate::io::IoItem;
+use crate::pending::Origin;
+use crate::{Frame, Peer};
+
+/// What a driver cannot tell from a write of the dialect and its reply.
+#[derive(Debug)]
+pub enum Effects {
+    /// It succeeded.
+    Applied {
+        /// The transaction, or its parts.
+        txns: Vec<Txn>,
+        /// The nodes that were deleted although the request did not name them.
+        descendants: Vec<Arc<str>>,
+    },
+    /// The leader could not read it.
+    LeaderLacksDialect,
+}
+
+/// Identifies an entry of [`Plans`].
+pub(crate) type PlanId = NonZeroU64;
+
+/// The operations of the unanswered writes that use the dialect.
+#[derive(Debug, Default)]
+pub(crate) struct Plans {
+    by_id: BTreeMap<PlanId, Vec<Step>>,
+    count: u64,
+}
+
+/// An operation of the dialect with its path; `None` for one of ZooKeeper's.
+type Step = Option<(OpCode, Box<str>)>;
+
+impl Plans {
+    /// Remembers a write; `None` unless it uses the dialect.
+    pub(crate) fn add(&mut self, request: &Request<'_>) -> Option<PlanId> {
+        let step = |part: &SubRequest<'_>| match part {
+            SubRequest::ClickHouse(operation) => Some((operation.op(), operation.path().into())),
+            _ => None,
+        };
+        let steps = match request {
+            _ if !request.is_clickhouse_write() => return None,
+            Request::ClickHouse(operation) => vec![Some((operation.op(), operation.path().into()))],
+            Request::Multi(multi) => multi.parts.iter().map(step).collect(),
+            _ => return None,
+        };
+        self.count += 1;
+        let id = PlanId::new(self.count)?;
+        self.by_id.insert(id, steps);
+        Some(id)
+    }
+
+    /// Forgets the request of `origin`, which is being answered.
+    pub(crate) fn remove(&mut self, origin: &Origin) -> Option<Vec<Step>> {
+        self.by_id.remove(&origin.plan?)
+    }
+}
+
+impl Peer {
+    /// Answers a write of the dialect whose transaction had the result `err`.
+    pub(crate) fn answer_clickhouse(
+        &mut self,
+        origin: &Origin,
+        record: &TxnRecord,
+        applied: &Applied,
+        mut err: ErrorCode,
+    ) {
+        let steps = self.plans.remove(origin).unwrap_or_default();
+        let mut body = Vec::new();
+        let effects = match err {
+            // Only such a leader gives this error, see `Prepared::unreadable_error`.
+            ErrorCode::MarshallingError => {
+                err = ErrorCode::Unimplemented;
+                Some(Effects::LeaderLacksDialect)
+            }
+            ErrorCode::Ok if applied.err == 0 => {
+                Some(put_results(origin.op, &steps, &record.txn, applied, &mut body))
+            }
+            // A failed multi has one part for each operation.
+            ErrorCode::Ok => {
+                put_multi_results(applied, &mut body);
+                None
+            }
+            _ => None,
+        };
+        let zxid = record.header.zxid;
+        self.reply(origin, false, |out| {
+            let mut frame = Frame::reply(out, origin.xid, zxid, err);
+            frame.body().append(&mut body);
+            frame.end();
+            zxid
+        });
+        let items = &mut self.to_io[usize::from(origin.conn.io())].items;
+        if let Some(IoItem::Reply { effects: slot, .. }) = items.last_mut() {
+            *slot = effects.map(Box::new);
+        }
+    }
+}
+
+/// Appends the body of the reply to the request `op`, which has succeeded.
+fn put_results(
+    op: OpCode,
+    steps: &[Step],
+    txn: &Txn,
+    applied: &Applied,
+    out: &mut Vec<u8>,
+) -> Effects {
+    let (txns, results) = match txn {
+        Txn::Multi(parts) => (parts.clone(), &applied.parts[..]),
+        single => (vec![single.clone()], std::slice::from_ref(applied)),
+    };
+    let (mut results, mut descendants) = (results.iter().peekable(), Vec::new());
+    for step in steps {
+        if let Some((OpCode::RemoveRecursive, top)) = step {
+            let is_descendant =
+                |it: &&Applied| it.op == OpCode::Delete.code() && it.path.as_deref() != Some(top);
+            while let Some(deleted) = results.next_if(is_descendant) {
+                descendants.extend(deleted.path.clone());
+            }
+        }
+        let Some(result) = results.next() else { break };
+        let Some((step_op, asked)) = step else {
+            put_multi_result(result, out);
+            continue;
+        };
+        if op == OpCode::Multi {
+            MultiHeader { op: step_op.code(), done: false, err: 0 }.encode(out);
+        }
+        if *step_op == OpCode::CreateIfNotExists {
+            let created = result.path.as_deref().filter(|_| result.op != OpCode::Check.code());
+            out.put_string(Some(created.unwrap_or(asked)));
+        }
+    }
+    if op == OpCode::Multi {
+        MultiHeader::END.encode(out);
+    }
+    Effects::Applied { txns, descendants }
+}

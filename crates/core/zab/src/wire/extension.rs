@@ -1,0 +1,302 @@
+//! Fields that only Oxkeeper servers exchange. They follow the fields that Java reads and begin
+//! with a tag, so that foreign bytes are ignored.
+
+use proto::jute::{Put, Reader};
+use proto::{ServerId, Zxid};
+
+use crate::Epoch;
+use crate::election::HistoryEnd;
+use crate::history::{Fingerprint, RecordHash};
+use crate::integrity::{EnsembleId, Integrity, UNKNOWN_SOURCE};
+
+const TAG: i32 = 0x6f78_0001;
+/// More digests than any server sends.
+const DIGESTS_MAX: usize = 64;
+
+/// What leader and learner add to FOLLOWERINFO, OBSERVERINFO and LEADERINFO.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Extension {
+    /// The sender's heartbeat timeout, ms; 0 if it wants no heartbeats.
+    pub heartbeat_timeout_ms: i64,
+    /// The sender's ensemble.
+    pub ensemble: Option<EnsembleId>,
+    /// Whether the sender knows [`super::Transfer`]. Earlier releases end before this field.
+    pub supports_transfer: bool,
+    /// Whether it knows READBARRIER. Earlier releases end before this field.
+    pub supports_read_barrier: bool,
+    /// Only from a leader or an observer master. Earlier releases end before this field.
+    pub upstream: Upstream,
+    /// Whether the sender enforces users and roles. Earlier releases end before this field.
+    pub has_access_control: bool,
+    /// From a learner, the end of its history. From a leader, the point at which it would continue
+    /// that history. Earlier releases end before this field.
+    pub history: Option<Fingerprint>,
+}
+
+/// What a learner has to know about the way to its leader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Upstream {
+    /// Whether the leader logs each reconnect of a session before it accepts it.
+    pub logs_session_moves: bool,
+    /// How long an observer master may go on after it has lost the leader, ms; 0 from a leader.
+    pub detection_ms: i64,
+    /// Whether the leader answers a REQUEST with the opcode `error` by SESSIONMOVED.
+    pub refuses_on_request: bool,
+    /// Whether the leader enforces users and roles.
+    pub has_access_control: bool,
+}
+
+impl Extension {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
+        out.put_i32(TAG);
+        out.put_i64(self.heartbeat_timeout_ms);
+        put_ensemble(self.ensemble, out);
+        out.put_bool(self.supports_transfer);
+        out.put_bool(self.supports_read_barrier);
+        out.put_bool(self.upstream.logs_session_moves);
+        out.put_i64(self.upstream.detection_ms);
+        out.put_bool(self.upstream.refuses_on_request);
+        out.put_bool(self.upstream.has_access_control);
+        out.put_bool(self.has_access_control);
+        if let Some(fingerprint) = self.history {
+            put_fingerprint(fingerprint, out);
+        }
+    }
+
+    pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
+        r.i32().ok().filter(|tag| *tag == TAG)?;
+        Some(Extension {
+            heartbeat_timeout_ms: r.i64().ok()?,
+            ensemble: ensemble(r)?,
+            supports_transfer: r.bool().unwrap_or(false),
+            supports_read_barrier: r.bool().unwrap_or(false),
+            upstream: upstream(r).unwrap_or_default(),
+            has_access_control: r.bool().unwrap_or(false),
+            history: fingerprint(r),
+        })
+    }
+}
+
+/// -1 stands for a record or snapshot that is not known.
+fn put_fingerprint(Fingerprint { zxid, record, snapshot }: Fingerprint, out: &mut Vec<u8>) {
+    let (snapshot_zxid, digest) = snapshot.unwrap_or((Zxid(-1), 0));
+    out.put_i64(zxid.0);
+    out.put_i64(record.map_or(-1, |hash| hash.0.into()));
+    out.put_i64(snapshot_zxid.0);
+    out.put_i64(digest);
+}
+
+fn fingerprint(r: &mut Reader<'_>) -> Option<Fingerprint> {
+    let zxid = Zxid(r.i64().ok()?);
+    let record = u32::try_from(r.i64().ok()?).ok().map(RecordHash);
+    let (snapshot_zxid, digest) = (Zxid(r.i64().ok()?), r.i64().ok()?);
+    let snapshot = (snapshot_zxid >= Zxid::ZERO).then_some((snapshot_zxid, digest));
+    Some(Fingerprint { zxid, record, snapshot })
+}
+
+fn upstream(r: &mut Reader<'_>) -> Option<Upstream> {
+    Some(Upstream {
+        logs_session_moves: r.bool().ok()?,
+        detection_ms: r.i64().ok()?.max(0),
+        refuses_on_request: r.bool().ok()?,
+        has_access_control: r.bool().unwrap_or(false),
+    })
+}
+
+/// The status that a server sends with each vote.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Status {
+    /// Whether its files can be relied on.
+    pub integrity: Integrity,
+    /// Whether the latest digest in its history was not that of its tree.
+    pub digest_differs: bool,
+    /// Whether its tree contradicts the digest of its own snapshot. It abstains then.
+    pub has_failed_check: bool,
+    /// Whether it looks for a leader and does not hear from a quorum.
+    pub is_isolated: bool,
+    /// Whether it wants the receiver's status in return.
+    pub wants_reply: bool,
+    /// Its accepted epoch.
+    pub accepted: Epoch,
+    /// Where its own history ends, regardless of its vote.
+    pub history_end: HistoryEnd,
+    /// Its ensemble.
+    pub ensemble: Option<EnsembleId>,
+    /// Digests of its tree at recent zxids, the newest first.
+    pub digests: Vec<(Zxid, i64)>,
+    /// Its plaintext client port, or 0. Earlier releases end before this field.
+    pub client_port: u16,
+    /// See [`Extension::has_access_control`].
+    pub has_access_control: bool,
+    /// See [`crate::integrity::Recovered::copy_of`]. Earlier releases end before this field.
+    pub copy_of: Option<ServerId>,
+    /// Whether its history has only sessions, and no node. Earlier releases end before this field.
+    pub is_unused: bool,
+}
+
+impl Status {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
+        out.put_i32(TAG);
+        match self.integrity {
+            Integrity::Intact => out.put_u8(0),
+            Integrity::New => out.put_u8(1),
+            Integrity::Joining => out.put_u8(2),
+            Integrity::Uninitialized => out.put_u8(3),
+            Integrity::Damaged { had: None } => out.put_u8(4),
+            Integrity::Damaged { had: Some(had) } => {
+                out.put_u8(5);
+                put_history_end(had, out);
+            }
+        }
+        for flag in [self.digest_differs, self.has_failed_check, self.is_isolated, self.wants_reply]
+        {
+            out.put_bool(flag);
+        }
+        out.put_i32(self.accepted.0 as i32);
+        put_history_end(self.history_end, out);
+        put_ensemble(self.ensemble, out);
+        out.put_count(Some(self.digests.len()));
+        for (zxid, digest) in &self.digests {
+            out.put_i64(zxid.0);
+            out.put_i64(*digest);
+        }
+        out.put_i32(self.client_port.into());
+        // Only 0.2.0 uses the flags on both sides.
+        for flag in [false, self.has_access_control, false] {
+            out.put_bool(flag);
+        }
+        out.put_i64(self.copy_of.map_or(-1, |server| server.0));
+        out.put_bool(self.is_unused);
+    }
+
+    pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
+        r.i32().ok().filter(|tag| *tag == TAG)?;
+        let integrity = match r.u8().ok()? {
+            0 => Integrity::Intact,
+            1 => Integrity::New,
+            2 => Integrity::Joining,
+            3 => Integrity::Uninitialized,
+            5 => Integrity::Damaged { had: Some(history_end(r)?) },
+            _ => Integrity::Damaged { had: None },
+        };
+        Some(Status {
+            integrity,
+            digest_differs: r.bool().ok()?,
+            has_failed_check: r.bool().ok()?,
+            is_isolated: r.bool().ok()?,
+            wants_reply: r.bool().ok()?,
+            accepted: Epoch(u32::try_from(r.i32().ok()?).ok()?),
+            history_end: history_end(r)?,
+            ensemble: ensemble(r)?,
+            digests: digests(r)?,
+            client_port: r.i32().ok().and_then(|port| port.try_into().ok()).unwrap_or(0),
+            has_access_control: r.slice(3).is_ok_and(|flags| flags[1] != 0),
+            // An earlier release does not remember whether it has taken a snapshot.
+            copy_of: Some(r.i64().map_or(UNKNOWN_SOURCE, ServerId)).filter(|id| id.0 >= 0),
+            is_unused: r.bool().unwrap_or(false),
+        })
+    }
+}
+
+fn put_history_end(history_end: HistoryEnd, out: &mut Vec<u8>) {
+    out.put_i64(history_end.peer_epoch);
+    out.put_i64(history_end.zxid.0);
+}
+
+fn history_end(r: &mut Reader<'_>) -> Option<HistoryEnd> {
+    Some(HistoryEnd { peer_epoch: r.i64().ok()?, zxid: Zxid(r.i64().ok()?) })
+}
+
+fn put_ensemble(id: Option<EnsembleId>, out: &mut Vec<u8>) {
+    out.put_i64(id.map_or(0, |id| id.value as i64));
+    out.put_bool(id.is_some_and(|id| id.is_confirmed));
+}
+
+/// The outer `None` is a message that ends too early.
+fn ensemble(r: &mut Reader<'_>) -> Option<Option<EnsembleId>> {
+    let (value, is_confirmed) = (r.i64().ok()? as u64, r.bool().ok()?);
+    Some((value != 0).then_some(EnsembleId { value, is_confirmed }))
+}
+
+fn digests(r: &mut Reader<'_>) -> Option<Vec<(Zxid, i64)>> {
+    let count = r.count().ok()?.filter(|count| *count <= DIGESTS_MAX)?;
+    (0..count).map(|_| Some((Zxid(r.i64().ok()?), r.i64().ok()?))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ENSEMBLE: Option<EnsembleId> = Some(EnsembleId { value: u64::MAX, is_confirmed: true });
+
+    #[test]
+    fn a_status_is_read_whole_or_not_at_all() {
+        use Integrity::{Damaged, Intact, Joining, New, Uninitialized};
+        let history_end = HistoryEnd { peer_epoch: 3, zxid: Zxid::new(3, 9) };
+        let (unknown, known) = (Damaged { had: None }, Damaged { had: Some(history_end) });
+        for (at, integrity) in
+            [Intact, New, Joining, Uninitialized, unknown, known].into_iter().enumerate()
+        {
+            let status = Status {
+                integrity,
+                digest_differs: at == 0,
+                has_failed_check: at == 1,
+                is_isolated: at == 2,
+                wants_reply: at == 3,
+                accepted: Epoch(4),
+                history_end,
+                ensemble: ENSEMBLE.filter(|_| at > 0),
+                digests: vec![(Zxid::new(3, 8), -5); at],
+                client_port: 2181,
+                has_access_control: at == 3,
+                is_unused: at == 1,
+                copy_of: (at == 2).then_some(ServerId(0)),
+            };
+            let mut bytes = Vec::new();
+            status.encode(&mut bytes);
+            assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
+            assert!(
+                (0..bytes.len() - size_of::<i32>() - 4 * size_of::<bool>() - size_of::<i64>())
+                    .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
+            );
+        }
+    }
+
+    #[test]
+    fn bytes_of_another_origin_are_no_extension() {
+        let extension = Extension {
+            heartbeat_timeout_ms: 1400,
+            ensemble: ENSEMBLE,
+            supports_transfer: true,
+            supports_read_barrier: true,
+            upstream: Upstream {
+                logs_session_moves: true,
+                detection_ms: 1400,
+                refuses_on_request: true,
+                has_access_control: true,
+            },
+            has_access_control: true,
+            history: None,
+        };
+        let record = Some(RecordHash(u32::MAX));
+        let known = Fingerprint { zxid: Zxid(9), record, snapshot: Some((Zxid(4), -7)) };
+        for fingerprint in [known, Fingerprint::default()] {
+            let extension = Extension { history: Some(fingerprint), ..extension };
+            let mut bytes = Vec::new();
+            extension.encode(&mut bytes);
+            assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
+        }
+        let mut bytes = Vec::new();
+        extension.encode(&mut bytes);
+        assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
+        let without = |len: usize| Extension::decode(&mut Reader::new(&bytes[..bytes.len() - len]));
+        let earlier =
+            Extension { upstream: Upstream::default(), has_access_control: false, ..extension };
+        assert_eq!(without(12), Some(earlier));
+        let earlier = Extension { supports_read_barrier: false, ..earlier };
+        assert_eq!(without(13), Some(earlier));
+        assert_eq!(without(14), Some(Extension { supports_transfer: false, ..earlier }));
+        bytes[0] ^= 1;
+        assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
+    }
+}

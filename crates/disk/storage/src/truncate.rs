@@ -1,0 +1,105 @@
+use std::path::Path;
+use std::sync::Arc;
+
+use proto::jute::Limits;
+use proto::{Zxid, planted};
+
+use crate::history_files::remove_files;
+use crate::log::{self, LogChain};
+use crate::names::{self, NamedFile, zxid_of};
+use crate::pending::{self, Change};
+use crate::recover::write_first_snapshot;
+use crate::snapshot::{SnapshotReader, valid_snapshots};
+use crate::vfs::Vfs;
+use crate::{DataDirs, Error, RecoveryOptions, Result, install};
+
+/// Durably truncates a member's history to `to`, as its leader requested. Zero leaves the empty
+/// tree of a new server.
+///
+/// No other log or snapshot may be written meanwhile. [`Error::NoSnapshotBelow`] when the files
+/// could not bring back the state at `to`: nothing was changed then, and only a snapshot from the
+/// leader helps. After any other error it depends on what reached the disk where the history ends:
+/// recover again.
+pub fn truncate(
+    vfs: &Arc<dyn Vfs>,
+    dirs: &DataDirs,
+    to: Zxid,
+    options: &RecoveryOptions,
+) -> Result<()> {
+    if to == Zxid::ZERO {
+        return start_over(vfs, dirs, options);
+    }
+    pending::finish(&**vfs, dirs, options.limits)?;
+    if !can_reach(&**vfs, dirs, to, options)? {
+        return Err(Error::NoSnapshotBelow { dir: dirs.snap_dir(), zxid: to });
+    }
+    pending::commit(&**vfs, dirs, &Change::Truncate(to), options.limits)
+}
+
+/// Removes everything after `to`.
+pub(crate) fn truncate_after(
+    vfs: &dyn Vfs,
+    dirs: &DataDirs,
+    to: Zxid,
+    limits: Limits,
+) -> Result<()> {
+    let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
+    remove_snapshots_after(vfs, &snap_dir, to)?;
+    if names::logs(vfs, &log_dir)?.is_empty() {
+        return Ok(());
+    }
+    log::truncate(vfs, &log_dir, &snap_dir, to, limits).map(|_| ())
+}
+
+/// Also removes those that only Java would read (`.tmp`).
+fn remove_snapshots_after(vfs: &dyn Vfs, dir: &Path, to: Zxid) -> Result<()> {
+    planted!(SnapshotOfUncommitted => return Ok(()));
+    remove_files(vfs, dir, |name| zxid_of(name, "snapshot").is_some_and(|zxid| zxid > to))?;
+    Ok(())
+}
+
+/// Replaces whatever is there by `snapshot.0`.
+fn start_over(vfs: &Arc<dyn Vfs>, dirs: &DataDirs, options: &RecoveryOptions) -> Result<()> {
+    let (staging, _) = install::prepare_staging(&**vfs, dirs, options.limits)?;
+    let snapshot = write_first_snapshot(vfs, &staging, options)?;
+    install::install(&**vfs, dirs, &snapshot, None, options.limits)
+}
+
+/// Whether a snapshot can be read from which the logs lead to `to` without a hole.
+fn can_reach(vfs: &dyn Vfs, dirs: &DataDirs, to: Zxid, options: &RecoveryOptions) -> Result<bool> {
+    let snapshots = valid_snapshots(vfs, &dirs.snap_dir())?;
+    for snapshot in snapshots.into_iter().rev().filter(|snapshot| snapshot.zxid <= to) {
+        if reads(vfs, &snapshot, options.limits) {
+            return logs_reach(vfs, &dirs.log_dir(), snapshot.zxid, to, options);
+        }
+    }
+    Ok(false)
+}
+
+fn reads(vfs: &dyn Vfs, snapshot: &NamedFile, limits: Limits) -> bool {
+    SnapshotReader::open(vfs, &snapshot.path, limits).and_then(SnapshotReader::finish).is_ok()
+}
+
+fn logs_reach(
+    vfs: &dyn Vfs,
+    dir: &Path,
+    from: Zxid,
+    to: Zxid,
+    options: &RecoveryOptions,
+) -> Result<bool> {
+    let mut last = from;
+    let mut chain = LogChain::open(vfs, dir, from, options.limits)?;
+    while let Some((_, record)) = chain.next()? {
+        if record.zxid > to {
+            break;
+        }
+        if record.zxid > from {
+            if !record.zxid.follows(last, options.initial_counter) {
+                return Ok(false);
+            }
+            last = record.zxid;
+        }
+    }
+    // The start of an epoch is no record.
+    Ok(last == to || to.counter() == 0)
+}

@@ -1,0 +1,270 @@
+//! Carries out a plan: deletes, data, new nodes, sequence counters, and last the ACLs.
+//!
+//! Counters follow the children, because the servers remove an empty container that has a counter.
+
+use std::collections::VecDeque;
+use std::pin::Pin;
+use std::time::Duration;
+
+use client::{Client, CreateMode, Error, ErrorCode, NewNode, Op, Pending};
+use command_line::{Output, Progress};
+use proto::jute::Limits;
+use proto::{AclList, EphemeralType, Id, Stat};
+
+use super::plan::{Action, Plan};
+use super::{Node, acl};
+
+/// Well below the default of `jute.maxbuffer`. Each retry takes a quarter, for servers with less.
+const BATCH_BYTES: usize = 128 << 10;
+/// More than the fixed fields of a create request.
+const REQUEST_OVERHEAD_BYTES: usize = 64;
+const IN_FLIGHT_REQUESTS: usize = 256;
+const IN_FLIGHT_BYTES: usize = 2 << 20;
+
+/// Returns warnings. `attempt` counts from 1.
+pub(super) async fn apply(
+    client: &Client,
+    plan: &Plan<'_>,
+    attempt: u32,
+    output: Output,
+) -> Result<Vec<String>, Error> {
+    let needs_caller = plan.nodes().any(|(index, _, _)| has_temporary_acl(plan, index));
+    let caller = if needs_caller { acl::caller(client).await? } else { Id::default() };
+    let (pipeline, warnings) = (Pipeline::default(), Vec::new());
+    let mut writer = Writer { client, plan, caller, pipeline, warnings, output };
+    writer.delete_extras().await?;
+    writer.set_data().await?;
+    let batch_bytes_max = BATCH_BYTES >> (2 * (attempt - 1));
+    writer.create(batch_bytes_max).await?;
+    writer.advance_counters(batch_bytes_max).await?;
+    writer.set_acls().await?;
+    Ok(writer.warnings)
+}
+
+fn has_temporary_acl(plan: &Plan<'_>, index: usize) -> bool {
+    let node = &plan.subtree.nodes[index];
+    let has_work_below = !node.children.is_empty() || plan.advances(index);
+    match plan.actions[index] {
+        Action::Create => {
+            is_oversized(node) || (has_work_below && !acl::admits_children(&node.acl))
+        }
+        Action::Overwrite { sets_acl, .. } => sets_acl && !node.acl.is_open(),
+        _ => false,
+    }
+}
+
+fn request_bytes(node: &Node) -> usize {
+    let entry_bytes = |entry: &proto::Acl| 12 + entry.id.scheme().len() + entry.id.text().len();
+    let acl_bytes: usize = node.acl.entries().iter().map(entry_bytes).sum();
+    REQUEST_OVERHEAD_BYTES + node.path.len() + node.data.len() + acl_bytes
+}
+
+/// A `setData` can store a little more than fits into a create request.
+fn is_oversized(node: &Node) -> bool {
+    request_bytes(node) > Limits::DEFAULT_MAX_BUFFER_BYTES - 1024
+}
+
+struct Writer<'a> {
+    client: &'a Client,
+    plan: &'a Plan<'a>,
+    caller: Id,
+    pipeline: Pipeline,
+    warnings: Vec<String>,
+    output: Output,
+}
+
+impl<'a> Writer<'a> {
+    async fn delete_extras(&mut self) -> Result<(), Error> {
+        let total = Some(self.plan.extras.len() as u64);
+        let mut progress = Progress::new(self.output, "nodes deleted", total);
+        for path in self.plan.extras.iter().rev() {
+            let tolerated = &[ErrorCode::NoNode, ErrorCode::NotEmpty];
+            self.pipeline.send(self.client.delete(path, None), 0, tolerated).await?;
+            progress.add(1);
+        }
+        self.pipeline.drain().await?;
+        let is_kept = |error: &&Error| error.code() == ErrorCode::NotEmpty;
+        for path in self.pipeline.tolerated.iter().filter(is_kept).filter_map(Error::path) {
+            self.warnings.push(format!("{path} was not deleted: it has got a child meanwhile"));
+        }
+        Ok(())
+    }
+
+    async fn set_data(&mut self) -> Result<(), Error> {
+        let mut progress = Progress::new(self.output, "nodes overwritten", None);
+        for (index, node, action) in self.plan.nodes() {
+            if let Action::Overwrite { sets_acl: true, .. } = action {
+                let reply = self.client.set_acl(&node.path, &self.first_acl(index), None);
+                self.pipeline.send(reply, 0, &[]).await?;
+            }
+            if let Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true } =
+                action
+            {
+                self.pipeline.send(set(self.client, node), node.data.len(), &[]).await?;
+                progress.add(1);
+            }
+        }
+        self.pipeline.drain().await
+    }
+
+    async fn create(&mut self, batch_bytes_max: usize) -> Result<(), Error> {
+        let missing = || self.plan.nodes().filter(|(_, _, action)| *action == Action::Create);
+        let mut progress =
+            Progress::new(self.output, "nodes created", Some(missing().count() as u64));
+        let (mut batch, mut batch_bytes) = (Vec::new(), 0);
+        for (index, node, _) in self.plan.nodes().filter(|(_, _, it)| *it == Action::Create) {
+            let bytes = request_bytes(node);
+            if batch_bytes + bytes > batch_bytes_max && !batch.is_empty() {
+                self.pipeline.send(self.client.multi(&batch), batch_bytes, &[]).await?;
+                (batch, batch_bytes) = (Vec::new(), 0);
+            }
+            let new_node = self.new_node(index);
+            if bytes <= batch_bytes_max {
+                batch.push(Op::Create { path: &node.path, node: new_node });
+                batch_bytes += bytes;
+            } else {
+                self.pipeline.send(self.client.create(&node.path, new_node), bytes, &[]).await?;
+            }
+            if is_oversized(node) {
+                // If another client has created it meanwhile, its data must stay.
+                self.pipeline.drain().await?;
+                self.pipeline.send(set(self.client, node), bytes, &[]).await?;
+            }
+            progress.add(1);
+        }
+        if !batch.is_empty() {
+            self.pipeline.send(self.client.multi(&batch), batch_bytes, &[]).await?;
+        }
+        self.pipeline.drain().await
+    }
+
+    async fn advance_counters(&mut self, batch_bytes_max: usize) -> Result<(), Error> {
+        use ErrorCode::{NoAuth, NoChildrenForEphemerals, NoNode, QuotaExceeded};
+        let plan = self.plan;
+        let due = || plan.nodes().filter(|(index, _, _)| plan.advances(*index));
+        let total = due().map(|(index, _, _)| u64::from(plan.steps[index])).sum();
+        let mut progress = Progress::new(self.output, "sequence numbers skipped", Some(total));
+        self.pipeline.tolerated.clear();
+        for (index, node, _) in due() {
+            let mut missing = i64::from(plan.steps[index]);
+            let step_bytes = 2 * (node.path.len() + 2 * REQUEST_OVERHEAD_BYTES);
+            let steps_max = (batch_bytes_max / step_bytes).max(1) as i64;
+            while missing > 0 {
+                let (reply, steps) =
+                    subtree::sequence::advance(self.client, &node.path, missing.min(steps_max));
+                let tolerated = &[NoNode, NoChildrenForEphemerals, NoAuth, QuotaExceeded];
+                self.pipeline.send(reply, steps as usize * step_bytes, tolerated).await?;
+                progress.add(steps as u64);
+                missing -= steps;
+            }
+        }
+        self.pipeline.drain().await?;
+        for error in std::mem::take(&mut self.pipeline.tolerated) {
+            let cause = match error.code() {
+                NoAuth => "its ACL does not allow it; run the command as another user",
+                QuotaExceeded => "its quota is used up; raise it and run the command again",
+                _ => continue,
+            };
+            let parent = error.path().and_then(proto::path::parent).unwrap_or_default();
+            self.warnings
+                .push(format!("the sequence counter of {parent} was not restored: {cause}"));
+        }
+        Ok(())
+    }
+
+    async fn set_acls(&mut self) -> Result<(), Error> {
+        let mut progress = Progress::new(self.output, "ACLs set", None);
+        for (index, node, action) in self.plan.nodes() {
+            if has_temporary_acl(self.plan, index) || matches!(action, Action::Finish { .. }) {
+                let reply = self.client.set_acl(&node.path, &node.acl, None);
+                // An empty container may be gone already.
+                self.pipeline.send(reply, 0, &[ErrorCode::NoNode]).await?;
+                progress.add(1);
+            }
+        }
+        self.pipeline.drain().await
+    }
+
+    fn first_acl(&self, index: usize) -> AclList {
+        let own = &self.plan.subtree.nodes[index].acl;
+        match has_temporary_acl(self.plan, index) {
+            true => acl::temporary(own, &self.caller),
+            false => own.clone(),
+        }
+    }
+
+    fn new_node(&self, index: usize) -> NewNode<'a> {
+        let node = &self.plan.subtree.nodes[index];
+        let new_node = match node.kind {
+            EphemeralType::Container => NewNode::from(CreateMode::Container),
+            EphemeralType::Ttl(ttl_ms) => {
+                NewNode::from(CreateMode::Persistent).ttl(Duration::from_millis(ttl_ms as u64))
+            }
+            EphemeralType::Void | EphemeralType::Session => NewNode::from(CreateMode::Persistent),
+        };
+        let data = node.data.bytes().filter(|_| !is_oversized(node));
+        data.into_iter().fold(new_node.acl(self.first_acl(index)), NewNode::data)
+    }
+}
+
+fn set(client: &Client, node: &Node) -> Pending<Stat> {
+    match node.data.bytes() {
+        Some(data) => client.set(&node.path, data, None),
+        None => client.set_null(&node.path, None),
+    }
+}
+
+/// Requests that were sent and are not answered yet.
+#[derive(Default)]
+struct Pipeline {
+    in_flight: VecDeque<Sent>,
+    bytes: usize,
+    /// The errors that did not end the work, without repetitions.
+    tolerated: Vec<Error>,
+}
+
+struct Sent {
+    reply: Pin<Box<dyn Future<Output = Result<(), Error>>>>,
+    bytes: usize,
+    tolerated: &'static [ErrorCode],
+}
+
+impl Pipeline {
+    async fn send<T: 'static>(
+        &mut self,
+        reply: Pending<T>,
+        bytes: usize,
+        tolerated: &'static [ErrorCode],
+    ) -> Result<(), Error> {
+        let reply = Box::pin(async { reply.await.map(drop) });
+        self.in_flight.push_back(Sent { reply, bytes, tolerated });
+        self.bytes += bytes;
+        while self.in_flight.len() > IN_FLIGHT_REQUESTS || self.bytes > IN_FLIGHT_BYTES {
+            self.receive().await?;
+        }
+        Ok(())
+    }
+
+    async fn drain(&mut self) -> Result<(), Error> {
+        while !self.in_flight.is_empty() {
+            self.receive().await?;
+        }
+        Ok(())
+    }
+
+    async fn receive(&mut self) -> Result<(), Error> {
+        let Some(Sent { reply, bytes, tolerated }) = self.in_flight.pop_front() else {
+            return Ok(());
+        };
+        self.bytes -= bytes;
+        match reply.await {
+            Err(error) if tolerated.contains(&error.code()) => {
+                if self.tolerated.last().is_none_or(|last| last.path() != error.path()) {
+                    self.tolerated.push(error);
+                }
+                Ok(())
+            }
+            result => result,
+        }
+    }
+}

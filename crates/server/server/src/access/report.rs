@@ -1,0 +1,106 @@
+//! What a server tells administrators about its users and roles, as JSON and in its log.
+
+use config::Config;
+use peer::auth::Rules;
+use peer::changes::is_within;
+use proto::{AclList, Id, path, perms};
+use rbac::{ANONYMOUS, Alias, Capability, EXPLAIN_PREFIX, Mode, STATUS_NODE, Table};
+use serde_json::{Value, json};
+use tracing::{info, warn};
+use tree::DataTree;
+
+const PERMISSIONS: [i32; 5] =
+    [perms::CREATE, perms::DELETE, perms::READ, perms::WRITE, perms::ADMIN];
+
+/// Whether a read of this path is answered by [`report`].
+pub(crate) fn is_report(path: &[u8]) -> bool {
+    path == STATUS_NODE.as_bytes() || path.starts_with(EXPLAIN_PREFIX.as_bytes())
+}
+
+/// `None` for a user who does not exist.
+pub(crate) fn report(path: &str, rules: &Rules, config: &Config, tree: &DataTree) -> Option<Value> {
+    let Some(rest) = path.strip_prefix(EXPLAIN_PREFIX) else { return Some(status(rules, config)) };
+    let (user, path) = rest.find('/').map_or((rest, "/"), |slash| rest.split_at(slash));
+    explain(user, path, rules, tree)
+}
+
+fn status(rules: &Rules, config: &Config) -> Value {
+    let ensemble = &config.ensemble;
+    let authenticates =
+        (ensemble.tls.enabled && !ensemble.tls.port_unification) || ensemble.sasl.server_required;
+    let refusals = rules.access.refusals();
+    let rows = refusals.counts.iter().map(|(it, count)| {
+        json!({
+            "address": it.address,
+            "identities": it.identities,
+            "action": it.action,
+            "path": it.path,
+            "count": count,
+        })
+    });
+    json!({
+        "mode": rules.access.table().mode().name(),
+        "time_ms": crate::clock::wall_ms(),
+        "is_quorum_open": config.is_distributed() && !authenticates,
+        "has_super_user": rules.has_super_user,
+        "refusals": Vec::from_iter(rows),
+        "unlisted_refusals": refusals.unlisted,
+    })
+}
+
+/// A node that does not exist is taken to be open, as most are.
+fn explain(user: &str, path: &str, rules: &Rules, tree: &DataTree) -> Option<Value> {
+    let table = rules.access.table();
+    let ids = if user == ANONYMOUS { Vec::new() } else { ids_of(user, &table)? };
+    let stored = tree.find(path).map(|id| tree.node(id).acl());
+    let acl = stored.cloned().unwrap_or_else(AclList::open);
+    let has = |capability| table.has_capability(&ids, capability);
+    let is_allowed = |bit: &i32| {
+        by_capability(path, *bit, has)
+            .unwrap_or_else(|| rules.allows_under(&table, path, &acl, *bit, &ids))
+    };
+    let entry = |it: &proto::Acl| json!({ "scheme": it.id.scheme(), "id": it.id.text(), "permissions": it.perms });
+    let shown = |acl| Vec::from_iter(peer::read::masked(acl).entries().iter().map(entry));
+    Some(json!({
+        "protected_by": table.protected_top(path),
+        "can_log_in": user == ANONYMOUS || !ids.is_empty(),
+        "acl": stored.map(shown),
+        "permissions": PERMISSIONS.into_iter().filter(is_allowed).sum::<i32>(),
+    }))
+}
+
+/// The decision where capabilities take the place of grants and ACLs.
+fn by_capability(path: &str, bit: i32, has: impl Fn(Capability) -> bool) -> Option<bool> {
+    let is_limits = is_within(path, admin_types::limits::NODE);
+    match bit {
+        _ if rbac::is_node(path.as_bytes()) => Some(has(Capability::Administer)),
+        perms::READ => (is_limits && has(Capability::Operate)).then_some(true),
+        _ if is_limits || is_within(path, path::QUOTA) => Some(has(Capability::Operate)),
+        perms::ADMIN => has(Capability::Administer).then_some(true),
+        _ => None,
+    }
+}
+
+/// As if the user had logged in in all its ways.
+fn ids_of(user: &str, table: &Table) -> Option<Vec<Id>> {
+    let of_alias = |alias: &Alias| match alias {
+        Alias::Sasl(principal) => Id::new("sasl", principal),
+        Alias::Certificate(subject) => Id::new("x509", subject),
+        Alias::Address(network) => Id::new("ip", &network.addr().to_string()),
+    };
+    let aliases = table.document().users.get(user)?.aliases.iter().map(of_alias);
+    Some(table.passwords(user)?.iter().map(|password| password.id(user)).chain(aliases).collect())
+}
+
+pub(crate) fn log_change(earlier: &Table, table: &Table) {
+    let (document, mode) = (table.document(), table.mode().name());
+    let (users, roles) = (document.users.len(), document.roles.len());
+    if earlier.mode() == Mode::Enabled && table.mode() != Mode::Enabled {
+        warn!(
+            "Access control has ended, by a command or a restore: only node ACLs protect the data"
+        );
+    }
+    if earlier.document() != document {
+        info!("Access control: {mode}, {users} users, {roles} roles");
+    }
+}

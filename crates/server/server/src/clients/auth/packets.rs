@@ -1,0 +1,211 @@
+//! Handles auth packets, and rejects unauthenticated or unknown requests.
+
+use peer::auth::{IDS_MAX, Outcome};
+use proto::jute::Reader;
+use proto::{ErrorCode, Id, OpCode, Request, RequestHeader, Zxid};
+use rbac::{Login, Mode};
+use tracing::{debug, error, warn};
+use tree::{DataTree, NodeId};
+
+use crate::access::{PASSWORD_POLL, Verdict};
+use crate::clients::connection::close_cause::CloseCause;
+use crate::clients::connection::state::Conn;
+use crate::clients::requests::handler::{RequestHandler, Taken};
+use crate::observe::metrics::Counter;
+
+/// Requests that are answered immediately, ahead of the connection's outstanding ones.
+impl RequestHandler<'_> {
+    pub(in crate::clients) fn auth(
+        &mut self,
+        conn: &mut Conn,
+        xid: i32,
+        body: &[u8],
+        tree: Option<&DataTree>,
+    ) -> Taken {
+        let mut reader = Reader::with_limits(body, self.shared.limits);
+        let (scheme, auth) = match Request::decode(OpCode::Auth, &mut reader) {
+            Ok(Request::Auth { scheme, auth }) => (scheme.unwrap_or_default(), auth),
+            _ => return Taken::Close(CloseCause::Unreadable("auth packet")),
+        };
+        let address = net::java_address(conn.address);
+        let mut outcome = match &*scheme {
+            // The TLS handshake has already authenticated the client.
+            "x509" if conn.ids.iter().any(|id| id.scheme() == "x509") => {
+                Outcome::Accepted(Vec::new())
+            }
+            scheme => self.shared.rules.authenticate(scheme, auth, conn.ip()),
+        };
+        let login = auth.filter(|_| scheme == "digest").and_then(Login::new);
+        if let Some(taken) = self.check_password(conn, login.as_ref(), &mut outcome, tree) {
+            return taken;
+        }
+        self.count_ensemble_auth(&scheme, auth, &outcome);
+        match outcome {
+            Outcome::Accepted(ids) if !self.may_add_ids(conn, &ids) => {
+                warn!(
+                    "Authentication failed for scheme: {scheme}, address {address}: the \
+                     connection's identities would exceed jute.maxbuffer bytes or {IDS_MAX} in number"
+                );
+                self.refuse(conn, xid, ErrorCode::AuthFailed)
+            }
+            Outcome::Accepted(ids) => {
+                debug!(
+                    "Session {}: auth success for scheme {scheme} and address {address}",
+                    conn.session_text()
+                );
+                conn.add_ids(ids);
+                conn.logins.extend(login.filter(|it| !conn.logins.contains(it)));
+                self.name_users(conn);
+                self.reply(conn, xid, Zxid::ZERO, ErrorCode::Ok);
+                Taken::Yes
+            }
+            Outcome::Failed => {
+                warn!("Authentication failed for scheme: {scheme}, address {address}");
+                self.refuse(conn, xid, ErrorCode::AuthFailed)
+            }
+            Outcome::Dropped => Taken::Close(CloseCause::WrongEnsemble),
+        }
+    }
+
+    /// Adds the identity of a user's password to the outcome, or fails it. `None` lets it proceed.
+    fn check_password(
+        &mut self,
+        conn: &mut Conn,
+        login: Option<&Login>,
+        outcome: &mut Outcome,
+        tree: Option<&DataTree>,
+    ) -> Option<Taken> {
+        let Outcome::Accepted(ids) = outcome else { return None };
+        let digest = ids.iter().find(|id| id.scheme() == "digest")?.clone();
+        let (rules, table) = (&self.shared.rules, self.shared.rules.access.table());
+        // No user can lock the super user out by taking its name.
+        let verdict = match login.filter(|_| ids.iter().all(|id| id.scheme() != "super")) {
+            Some(login) => self.shared.password_checks.check(&table, login, conn.ip().into()),
+            None => Verdict::NoUser,
+        };
+        conn.awaits_hash = verdict == Verdict::Pending;
+        if conn.awaits_hash {
+            return Some(self.delay_until(conn, self.now_us + PASSWORD_POLL.as_micros() as i64));
+        }
+        let is_enforced = table.mode() == Mode::Enabled && verdict != Verdict::NoUser;
+        let is_right = is_enforced.then_some(verdict != Verdict::Wrong);
+        if let Some(taken) = self.throttle_password(conn, &digest, is_right, tree) {
+            return Some(taken);
+        }
+        match verdict {
+            Verdict::Right(id) => ids.push(id),
+            Verdict::Wrong => {
+                rules.record_refusal(&[&conn.ids, &ids[..]].concat(), "login", None);
+                if is_enforced {
+                    *outcome = Outcome::Failed;
+                }
+            }
+            Verdict::NoUser | Verdict::Pending => {}
+        }
+        None
+    }
+
+    /// Holds the packet back after wrong passwords from this address. `None` lets it proceed.
+    fn throttle_password(
+        &mut self,
+        conn: &mut Conn,
+        digest: &Id,
+        is_right: Option<bool>,
+        tree: Option<&DataTree>,
+    ) -> Option<Taken> {
+        let ready_us = match (conn.login_ready_us.take(), tree) {
+            (Some(ready_us), _) => ready_us,
+            (None, None) => return Some(Taken::WantsTree),
+            (None, Some(tree)) => {
+                let (shared, root) = (self.shared, tree.node(NodeId::ROOT).acl());
+                let (caller, digest, now_us) = (conn.principal(), digest.text(), self.now_us);
+                let attempt = match is_right {
+                    Some(is_right) => {
+                        shared.passwords.attempt_of_user(caller, digest, is_right, now_us)
+                    }
+                    None => {
+                        // A stranger must not slow down a user by naming it in an open root's ACL.
+                        let root = Some(root).filter(|root| !shared.policy.is_root_open(root));
+                        let is_right = shared.policy.is_right_password(digest, root)?;
+                        shared.passwords.attempt(caller, digest, is_right, now_us)
+                    }
+                };
+                match attempt {
+                    Ok(ready_us) => ready_us,
+                    // Clients retry after a disconnect, but give up after AUTHFAILED.
+                    Err(_) => {
+                        conn.is_closing = true;
+                        return Some(Taken::Yes);
+                    }
+                }
+            }
+        };
+        self.hold_login(conn, ready_us)
+    }
+
+    /// `None` if the time has come.
+    pub(super) fn hold_login(&mut self, conn: &mut Conn, ready_us: i64) -> Option<Taken> {
+        (ready_us > self.now_us).then(|| {
+            conn.login_ready_us = Some(ready_us);
+            self.delay_until(conn, ready_us)
+        })
+    }
+
+    /// Identities are forwarded with every write. The leader disconnects a learner that sends an
+    /// oversized packet, which would affect all of its clients.
+    fn may_add_ids(&self, conn: &Conn, more: &[Id]) -> bool {
+        let ids = conn.ids.iter().chain(more.iter().filter(|id| !conn.ids.contains(id)));
+        let fields = ids.clone().flat_map(|id| [&id.scheme, &id.id]);
+        let bytes = fields.map(|text| size_of::<i32>() + text.as_deref().map_or(0, str::len));
+        ids.count() <= IDS_MAX && bytes.sum::<usize>() <= self.shared.limits.max_buffer_bytes
+    }
+
+    fn refuse(&mut self, conn: &mut Conn, xid: i32, err: ErrorCode) -> Taken {
+        self.reply(conn, xid, Zxid::ZERO, err);
+        conn.is_closing = true;
+        Taken::Yes
+    }
+
+    fn count_ensemble_auth(&self, scheme: &str, auth: Option<&[u8]>, outcome: &Outcome) {
+        let Some(ensemble) = self.shared.rules.ensemble.as_ref().filter(|_| scheme == "ensemble")
+        else {
+            return;
+        };
+        let is_checked = ensemble.names.is_some() && !auth.unwrap_or_default().is_empty();
+        self.shared.metrics.count(
+            match (is_checked, outcome) {
+                (false, _) => Counter::EnsembleAuthSkip,
+                (true, Outcome::Accepted(_)) => Counter::EnsembleAuthSuccess,
+                (true, _) => Counter::EnsembleAuthFail,
+            },
+            1,
+        );
+    }
+
+    pub(in crate::clients) fn refuse_unauthenticated(
+        &mut self,
+        conn: &mut Conn,
+        xid: i32,
+    ) -> Taken {
+        let schemes =
+            |ids: &[Id]| ids.iter().map(|id| id.scheme().to_owned()).collect::<Vec<_>>().join(", ");
+        error!(
+            "Client authentication scheme(s) [{}] does not match with any of the expected \
+             authentication scheme [{}], closing session.",
+            schemes(&conn.ids),
+            self.shared.rules.enforced_schemes.join(", ")
+        );
+        self.refuse(conn, xid, ErrorCode::SessionClosedRequireSaslAuth)
+    }
+
+    pub(in crate::clients) fn unknown(&mut self, conn: &mut Conn, header: &RequestHeader) -> Taken {
+        warn!(
+            "Received packet at server of unknown type {} from {}",
+            header.op,
+            net::java_address(conn.address)
+        );
+        self.reply(conn, header.xid, Zxid(-1), ErrorCode::Unimplemented);
+        conn.is_closing = true;
+        Taken::Yes
+    }
+}

@@ -1,0 +1,340 @@
+//! The requests of the client port that need a capability: reading the load, changing the
+//! limits, and all about users and roles. Node ACLs neither grant nor block them.
+//!
+//! No limit applies to them, so an administrator can always undo one.
+//!
+//! The other special znodes are public. As in Java, their ACLs decide: `/zookeeper/quota`,
+//! `/zookeeper/config`, and with it the reconfig request, unless only the super user administers or
+//! access control is enabled.
+
+use std::sync::Arc;
+
+use admin_types::query::{self, Query};
+use admin_types::{limits, slow};
+use peer::Frame;
+use proto::jute::{Put, Reader};
+use proto::{ErrorCode, OpCode, Stat, path, perms};
+use tracing::warn;
+use tree::{DataTree, NodeId};
+
+use super::admission::Asked;
+use super::delay::Wait;
+use super::report::ReportJob;
+use crate::access::{Attempt, Capability, Grant, Interface, report, super_id};
+use crate::clients::connection::state::Conn;
+use crate::clients::requests::handler::{RequestHandler, Taken};
+use crate::observe::audit::Outcome;
+use crate::observe::load::{first_path, for_each_part, from_path};
+
+const PARENT: &str = "/zookeeper";
+/// How often a connection looks whether its report is ready.
+const REPORT_POLL_US: i64 = 5000;
+
+/// A request that concerns administration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum AdminRequest {
+    ReadLoad,
+    SetSlowThreshold,
+    /// Everybody may, but an administrator whatever the node's ACL and the limits say.
+    ReadLimits,
+    ChangeLimits,
+    /// A multi that also names other nodes, whose ACLs and limits apply.
+    ChangeLimitsAndOthers,
+    /// On Java members, the parent's ACL protects the limits from deletion.
+    SetParentAcl,
+    /// It changes who may run Java's admin commands.
+    SetRootAcl,
+    Reconfig,
+    /// A request for the node of users and roles. A multi gets no help: only the super user passes.
+    Users,
+    /// Of any other node.
+    SetAcl,
+    ChangeQuota,
+    /// A multi, whose ACLs apply.
+    ChangeQuotaAndOthers,
+    /// See [`report::report`].
+    AccessReport,
+}
+
+impl AdminRequest {
+    /// A cheap filter for every request.
+    #[inline]
+    pub(super) fn of(Asked { op, body, .. }: Asked<'_>) -> Option<Self> {
+        match op {
+            OpCode::Multi => Self::of_multi(body),
+            OpCode::Reconfig => Some(Self::Reconfig),
+            _ => match first_path(from_path(op, body))? {
+                b"/" if op == OpCode::SetAcl => Some(Self::SetRootAcl),
+                path if path.starts_with(PARENT.as_bytes()) => Self::of_system_node(op, path),
+                _ => None,
+            }
+            .or((op == OpCode::SetAcl).then_some(Self::SetAcl)),
+        }
+    }
+
+    fn of_multi(body: &[u8]) -> Option<Self> {
+        let (mut names_limits, mut names_others, mut names_quota) = (false, false, false);
+        for_each_part(OpCode::Multi, body, |part| match is_limits(part.path) {
+            true => names_limits = true,
+            false => (names_others, names_quota) = (true, names_quota || is_quota(part.path)),
+        });
+        match (names_limits, names_others) {
+            (true, true) => Some(Self::ChangeLimitsAndOthers),
+            (true, false) => Some(Self::ChangeLimits),
+            (false, _) => names_quota.then_some(Self::ChangeQuotaAndOthers),
+        }
+    }
+
+    fn of_system_node(op: OpCode, path: &[u8]) -> Option<Self> {
+        match op {
+            OpCode::GetData if query::is_node(path) => Some(Self::ReadLoad),
+            OpCode::SetData if path == slow::THRESHOLD_NODE.as_bytes() => {
+                Some(Self::SetSlowThreshold)
+            }
+            OpCode::SetAcl if path == PARENT.as_bytes() => Some(Self::SetParentAcl),
+            OpCode::GetData if report::is_report(path) => Some(Self::AccessReport),
+            _ if op.path_access().is_none() => None,
+            _ if rbac::is_node(path) => Some(Self::Users),
+            _ if op.is_write() && is_quota(path) => Some(Self::ChangeQuota),
+            _ if !is_limits(path) => None,
+            _ if op.is_write() => Some(Self::ChangeLimits),
+            _ => Some(Self::ReadLimits),
+        }
+    }
+
+    fn attempt(self, conn: &Conn) -> Attempt<'_> {
+        let (capability, operation, znode) = match self {
+            Self::ReadLoad => (Capability::Observe, "load", query::NODE),
+            Self::ReadLimits | Self::ChangeLimits | Self::ChangeLimitsAndOthers => {
+                (Capability::Operate, "limits", limits::NODE)
+            }
+            Self::SetSlowThreshold => (Capability::Operate, "slowThreshold", slow::THRESHOLD_NODE),
+            Self::SetParentAcl => (Capability::Operate, "setAcl", PARENT),
+            Self::SetRootAcl | Self::SetAcl => (Capability::Operate, "setAcl", "/"),
+            Self::ChangeQuota | Self::ChangeQuotaAndOthers => {
+                (Capability::Operate, "quota", path::QUOTA)
+            }
+            Self::Reconfig => (Capability::Operate, "reconfig", path::CONFIG),
+            Self::Users | Self::AccessReport => (Capability::Administer, "access", rbac::NODE),
+        };
+        let (caller, session) = (conn.principal(), conn.session);
+        Attempt { caller, session, capability, operation, znode: Some(znode) }
+    }
+}
+
+impl RequestHandler<'_> {
+    /// As [`RequestHandler::admit_request`].
+    #[cold]
+    pub(super) fn administer(
+        &mut self,
+        conn: &mut Conn,
+        kind: AdminRequest,
+        request: Asked<'_>,
+        tree: &DataTree,
+        proceed: &dyn Fn(&mut Self, &mut Conn) -> Taken,
+    ) -> Taken {
+        let (policy, log) = (&self.shared.policy, &self.shared.access_log);
+        let within_limits = |this: &mut Self, conn: &mut Conn| {
+            this.apply_limits(conn, request, Some(tree)).unwrap_or_else(|| proceed(this, conn))
+        };
+        let is_enabled = self.shared.rules.access.is_enabled();
+        if is_enabled
+            && request.op == OpCode::SetAcl
+            && let Some(taken) = self.repair_acl(conn, proceed)
+        {
+            return taken;
+        }
+        let is_ordinary = match kind {
+            AdminRequest::SetAcl => true,
+            AdminRequest::ChangeQuota | AdminRequest::ChangeQuotaAndOthers => !is_enabled,
+            AdminRequest::Reconfig => !policy.is_super_user_only() && !is_enabled,
+            AdminRequest::SetParentAcl => {
+                conn.fence.with_core() == 0 && tree.find(limits::NODE).is_none()
+            }
+            _ => false,
+        };
+        if is_ordinary {
+            return within_limits(self, conn);
+        }
+        // Earlier requests may change the root's ACL, and their replies come first.
+        if conn.fence.with_core() > 0 {
+            return self.delay(conn, Wait::Replies);
+        }
+        let attempt = kind.attempt(conn);
+        let root = tree.node(NodeId::ROOT).acl();
+        let outcome =
+            policy.authorize(attempt.caller, attempt.capability, Interface::Oxkeeper, Some(root));
+        let grant = match (outcome, kind) {
+            (Ok(_), AdminRequest::SetRootAcl) | (Err(_), AdminRequest::ReadLimits) => {
+                return within_limits(self, conn);
+            }
+            (Err(_), AdminRequest::SetRootAcl) => {
+                self.warn_of_root_acl(conn, tree);
+                return within_limits(self, conn);
+            }
+            (Err(denial), _) => {
+                log.refused(attempt, &denial);
+                conn.tenant.report = None;
+                return self.refuse_request(conn, request, tree, ErrorCode::NoAuth);
+            }
+            (Ok(grant), _) => grant,
+        };
+        let taken = match kind {
+            AdminRequest::ReadLoad => return self.serve_report(conn, request, tree, grant),
+            AdminRequest::ReadLimits => return self.without_acls(conn, proceed),
+            AdminRequest::SetSlowThreshold => self.set_slow_threshold(conn, request, tree),
+            AdminRequest::AccessReport => self.serve_access_report(conn, request, tree),
+            AdminRequest::ChangeLimits | AdminRequest::ChangeQuota | AdminRequest::Users => {
+                self.without_acls(conn, proceed)
+            }
+            AdminRequest::Reconfig if is_enabled => self.without_acls(conn, proceed),
+            _ => within_limits(self, conn),
+        };
+        // A request that was held back comes again.
+        if matches!(taken, Taken::Yes) {
+            log.granted(kind.attempt(conn), grant);
+            log.audit(kind.attempt(conn), Outcome::Invoked);
+            if request.op.is_write() && conn.fence.with_core() > 0 {
+                let details = super::timeline::describe(request, tree);
+                let event = log.change_text(kind.attempt(conn), details.as_deref());
+                conn.tenant.pending_event = Some(event.into());
+            }
+        }
+        taken
+    }
+
+    /// A stranger can close the open nodes above a granted path, so an administrator sets any ACL.
+    fn repair_acl(
+        &mut self,
+        conn: &mut Conn,
+        proceed: &dyn Fn(&mut Self, &mut Conn) -> Taken,
+    ) -> Option<Taken> {
+        let policy = &self.shared.policy;
+        let grant = policy
+            .authorize(conn.principal(), Capability::Administer, Interface::Oxkeeper, None)
+            .ok()?;
+        let taken = self.without_acls(conn, proceed);
+        if matches!(taken, Taken::Yes) {
+            let attempt =
+                Attempt { operation: "setAcl", znode: None, ..AdminRequest::Users.attempt(conn) };
+            self.shared.access_log.granted(attempt, grant);
+        }
+        Some(taken)
+    }
+
+    /// Lets one request pass every ACL, on the leader too.
+    fn without_acls(
+        &mut self,
+        conn: &mut Conn,
+        proceed: &dyn Fn(&mut Self, &mut Conn) -> Taken,
+    ) -> Taken {
+        let own_ids = conn.ids.clone();
+        conn.add_ids(vec![super_id()]);
+        let taken = proceed(self, conn);
+        conn.ids = own_ids;
+        taken
+    }
+
+    /// Applications set the ACL of `/`, so this cannot be refused.
+    fn warn_of_root_acl(&self, conn: &Conn, tree: &DataTree) {
+        let root = tree.node(NodeId::ROOT).acl();
+        let has_effect = !self.shared.policy.is_super_user_only()
+            && !self.shared.rules.access.is_enabled()
+            && self.shared.rules.acl_allows(root, perms::ADMIN, &conn.ids);
+        if has_effect && self.clients.tenants.refusal_log.should_log("root ACL", conn.ip()) {
+            warn!(
+                "Session {} from {} is no administrator, but sets the ACL of /, which decides who \
+                 may run the admin commands snapshot and restore. If that is not intended, \
+                 restrict that ACL, or set oxkeeper.admin.superUserOnly=true",
+                conn.session_text(),
+                net::java_address(conn.address)
+            );
+        }
+    }
+
+    /// Another thread builds the report, while the connection waits as for a rate.
+    fn serve_report(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: &DataTree,
+        grant: Grant,
+    ) -> Taken {
+        if conn.tenant.report.is_none() {
+            let path = first_path(request.body).unwrap_or_default();
+            let Ok(query) = Query::from_node(&String::from_utf8_lossy(path)) else {
+                return self.refuse_request(conn, request, tree, ErrorCode::BadArguments);
+            };
+            let job = Arc::new(ReportJob::new(query));
+            conn.tenant.report = Some(job.clone());
+            self.clients.tenants.report_jobs.push(job);
+        }
+        let finished = conn.tenant.report.take_if(|job| job.json().is_some());
+        let Some(json) = finished.as_ref().and_then(|job| job.json()) else {
+            return self.delay(conn, Wait::Until(self.now_us + REPORT_POLL_US));
+        };
+        let attempt = AdminRequest::ReadLoad.attempt(conn);
+        self.shared.access_log.granted(attempt, grant);
+        self.shared.access_log.audit(attempt, Outcome::Success);
+        self.reply_with_data(conn, request, tree, json)
+    }
+
+    fn set_slow_threshold(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: &DataTree,
+    ) -> Taken {
+        let mut fields = Reader::new(request.body);
+        let data = fields.buffer().and_then(|_path| fields.buffer()).ok().flatten();
+        let Ok(threshold_ms) = slow::parse_threshold_ms(data.unwrap_or_default()) else {
+            return self.refuse_request(conn, request, tree, ErrorCode::BadArguments);
+        };
+        self.shared.slow_requests.set_threshold(threshold_ms);
+        let attempt = AdminRequest::SetSlowThreshold.attempt(conn);
+        self.shared.access_log.changed(attempt, Some(&format!("{threshold_ms} ms")));
+        self.reply_with_data(conn, request, tree, &[])
+    }
+
+    fn serve_access_report(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: &DataTree,
+    ) -> Taken {
+        let path = String::from_utf8_lossy(first_path(request.body).unwrap_or_default());
+        match report::report(&path, &self.shared.rules, &self.shared.config, tree) {
+            Some(json) => self.reply_with_data(conn, request, tree, json.to_string().as_bytes()),
+            None => self.refuse_request(conn, request, tree, ErrorCode::BadArguments),
+        }
+    }
+
+    /// Answers a getData or setData for a node that is not in the tree.
+    fn reply_with_data(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: &DataTree,
+        json: &[u8],
+    ) -> Taken {
+        let (xid, zxid) = (request.xid, tree.last_processed());
+        let mut frame = Frame::reply(conn.out.buffer(), xid, zxid, ErrorCode::Ok);
+        if request.op == OpCode::GetData {
+            frame.body().put_buffer(Some(json));
+        }
+        Stat { data_length: json.len() as i32, ..Stat::default() }.encode(frame.body());
+        let bytes = frame.end();
+        self.sent(conn, bytes);
+        self.answered(conn, request.op, xid, zxid, false, self.now_us);
+        Taken::Yes
+    }
+}
+
+fn is_quota(path: &[u8]) -> bool {
+    matches!(path.strip_prefix(path::QUOTA.as_bytes()), Some([] | [b'/', ..]))
+}
+
+/// The node or anything below it; a child would keep it from being deleted.
+fn is_limits(path: &[u8]) -> bool {
+    matches!(path.strip_prefix(limits::NODE.as_bytes()), Some([] | [b'/', ..]))
+}
