@@ -73,7 +73,8 @@ impl Prep<'_> {
 
     /// A careless recursive delete must not open the ensemble, or its history.
     pub(crate) fn check_access_delete(&self, node: &NodeState) -> Result<(), ErrorCode> {
-        let protects = |it: Document| it.mode == Mode::Enabled || !it.former.is_empty();
+        let protects =
+            |document: Document| document.mode == Mode::Enabled || !document.former.is_empty();
         if document_of(node).is_some_and(protects) { Err(ErrorCode::BadArguments) } else { Ok(()) }
     }
 
@@ -105,7 +106,10 @@ impl Prep<'_> {
     fn can_be_disabled(&self, document: &Document) -> bool {
         let has_password = |name: &str| {
             self.rules.digest.is_some()
-                && document.users[name].passwords.iter().any(|it| it.expires_ms.is_none())
+                && document.users[name]
+                    .passwords
+                    .iter()
+                    .any(|password| password.expires_ms.is_none())
         };
         let is_caller = || {
             let ids = self.ids.iter().filter(|id| id.scheme() != rbac::USER_SCHEME).cloned();

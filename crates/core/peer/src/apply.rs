@@ -143,7 +143,7 @@ impl Peer {
         ids: &[Id],
         body: &[u8],
         tree: &DataTree,
-        watches: &mut Watches,
+        mut watches: &mut Watches,
     ) {
         if origin.op == OpCode::Sync {
             let limits = self.settings.limits;
@@ -163,7 +163,7 @@ impl Peer {
             grant_cache: None,
             has_read_features: origin.has_read_features,
         };
-        let (mut watches, min_bytes) = (watches, self.settings.shared_min_bytes);
+        let min_bytes = self.settings.shared_min_bytes;
         self.reply_with_splices(&origin, false, |out| {
             let request = (origin.xid, origin.op, body);
             let served = read::serve_shared(tree, &mut watches, &client, request, min_bytes, out);

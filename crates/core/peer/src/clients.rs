@@ -149,7 +149,8 @@ impl Peer {
     }
 
     pub(crate) fn refuse_session(&mut self, origin: &Origin) {
-        let (conn, session) = (origin.conn, origin.session);
+        let conn = origin.conn;
+        let session = origin.session;
         self.notices.push(Notice::SessionRefused { conn, session });
         self.session_reply(origin, false, 0);
     }

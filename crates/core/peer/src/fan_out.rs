@@ -147,7 +147,8 @@ fn cursors(events: &[Event], live_bytes: &Arc<AtomicUsize>) -> Vec<(ConnId, Even
     for (number, event) in (0..).zip(events) {
         let start = batch.frames.len();
         Frame::event(&mut batch.frames, event.zxid, event.kind, &event.path);
-        let (path, acl) = (event.path.clone(), event.acl.clone());
+        let path = event.path.clone();
+        let acl = event.acl.clone();
         batch.events.push(Encoded { frame: start..batch.frames.len(), path, acl });
         for recipients in &event.recipients {
             match recipients {

@@ -84,15 +84,17 @@ impl Changes {
     }
 
     fn get(&self, path: &str) -> Option<&Change> {
-        let found = self.latest.find(Self::hash(path), |it| *self.at(*it).path == *path);
+        let found = self.latest.find(Self::hash(path), |number| *self.at(*number).path == *path);
         found.map(|number| self.at(*number))
     }
 
     /// Returns the number of the change.
     fn push(&mut self, zxid: Zxid, path: Arc<str>, state: Option<NodeState>) -> usize {
-        let (hash, number) = (Self::hash(&path), self.first + self.queue.len());
+        let hash = Self::hash(&path);
+        let number = self.first + self.queue.len();
         let at = |number: &usize| &self.queue[number - self.first];
-        let entry = self.latest.entry(hash, |it| at(it).path == path, |it| at(it).hash);
+        let entry =
+            self.latest.entry(hash, |number| at(number).path == path, |number| at(number).hash);
         let before = std::mem::replace(entry.or_insert(number).into_mut(), number);
         self.queue.push_back(Change {
             zxid,
@@ -106,7 +108,7 @@ impl Changes {
 
     /// Lets `by` take the place of a change in `latest`. False if it was not there.
     fn unlist(&mut self, number: usize, by: Option<usize>) -> bool {
-        match (self.latest.find_entry(self.at(number).hash, |it| *it == number), by) {
+        match (self.latest.find_entry(self.at(number).hash, |listed| *listed == number), by) {
             (Err(_), _) => return false,
             (Ok(entry), Some(by)) => *entry.into_mut() = by,
             (Ok(entry), None) => _ = entry.remove(),
@@ -173,7 +175,10 @@ impl Outstanding {
         let changes = &self.changes;
         let sorted = self.sorted.get_or_insert_with(|| {
             let latest = changes.latest.iter().map(|number| changes.at(*number));
-            latest.filter(|it| it.state.is_some()).map(|it| it.path.clone()).collect()
+            latest
+                .filter(|change| change.state.is_some())
+                .map(|change| change.path.clone())
+                .collect()
         });
         // '0' follows '/'.
         let below = Arc::from(format!("{top}/"))..Arc::from(format!("{top}0"));
@@ -181,7 +186,9 @@ impl Outstanding {
         // The rest is in the tree, unless a proposal has deleted or replaced an ancestor.
         let is_kept = |id, path: &str| {
             let czxid = |change: &Change| change.state.as_ref().map(|state| state.stat.czxid);
-            changes.get(path).is_none_or(|it| czxid(it) == Some(tree.node(id).persisted().czxid))
+            changes
+                .get(path)
+                .is_none_or(|change| czxid(change) == Some(tree.node(id).persisted().czxid))
         };
         let mut parents = Vec::from_iter(tree.find(top).map(|id| (id, Arc::<str>::from(top))));
         while let Some((parent, parent_path)) = parents.pop() {
@@ -361,7 +368,8 @@ impl Outstanding {
                 sorted.remove(&old.path);
             }
         }
-        if let Some(new) = new.map(|number| self.changes.at(number)).filter(|it| it.state.is_some())
+        if let Some(new) =
+            new.map(|number| self.changes.at(number)).filter(|change| change.state.is_some())
         {
             self.owned.extend(new.owner().map(|owner| (owner, new.path.clone())));
             if let Some(sorted) = &mut self.sorted {

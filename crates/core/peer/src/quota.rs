@@ -24,11 +24,10 @@ pub(crate) fn check(
     notices: &mut Vec<Notice>,
 ) -> Result<(), ErrorCode> {
     let Some(prefix) = tree.quota_prefix(path) else { return Ok(()) };
-    let (Some(limits), Some(used)) =
-        (stats(tree, &limits_path(prefix))?, stats(tree, &stats_path(prefix))?)
-    else {
-        return Ok(());
-    };
+    let limits = stats(tree, &limits_path(prefix))?;
+    let used = stats(tree, &stats_path(prefix))?;
+    let Some(limits) = limits else { return Ok(()) };
+    let Some(used) = used else { return Ok(()) };
     let limits = [
         ("count", growth.count, used.count(), limits.count(), limits.count_hard_limit()),
         ("bytes", growth.bytes, used.bytes(), limits.bytes(), limits.byte_hard_limit()),

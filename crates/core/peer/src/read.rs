@@ -209,7 +209,8 @@ impl<'a> Read<'a> {
         request: Request<'_>,
         out: &mut Vec<u8>,
     ) -> Result<(), ErrorCode> {
-        let (me, op) = (self.client.conn.watcher(), request.op());
+        let me = self.client.conn.watcher();
+        let op = request.op();
         match request {
             Request::Ping | Request::SetWatches(_) => {}
             Request::Exists { path, watch }
@@ -411,8 +412,8 @@ impl<'a> Read<'a> {
         }
         let mut err = ErrorCode::Ok;
         let start = out.len();
-        let (max_bytes, copied_max) =
-            (self.buffers(MULTI_REPLY_BUFFERS), self.buffers(MULTI_COPIED_BUFFERS));
+        let max_bytes = self.buffers(MULTI_REPLY_BUFFERS);
+        let copied_max = self.buffers(MULTI_COPIED_BUFFERS);
         let mut bytes_left = rules.multi_read_max_bytes;
         for part in parts {
             let result = self.part(part, &mut bytes_left, out);

@@ -50,7 +50,10 @@ impl Sharing {
         });
         if is_large {
             self.splices.reserve(children.chunks.len());
-            children.chunks.into_iter().for_each(|it| self.share(SharedBytes::Names(it), out));
+            children
+                .chunks
+                .into_iter()
+                .for_each(|chunk| self.share(SharedBytes::Names(chunk), out));
         } else {
             children.chunks.iter().for_each(|chunk| out.extend_from_slice(chunk));
         }
@@ -68,6 +71,7 @@ impl Sharing {
 
     /// Drops the shared parts of a result that fails: all but the first `count`.
     pub(crate) fn truncate(&mut self, count: usize) {
-        self.bytes -= self.splices.drain(count..).map(|it| it.shared.bytes().len()).sum::<usize>();
+        self.bytes -=
+            self.splices.drain(count..).map(|splice| splice.shared.bytes().len()).sum::<usize>();
     }
 }

@@ -169,7 +169,8 @@ impl SendQueue {
                 Part::Owned(_) => self.owned_bytes -= skipped,
                 _ => self.shared_bytes -= skipped,
             }
-            (count, self.taken) = (count - skipped, self.taken + skipped);
+            count -= skipped;
+            self.taken += skipped;
             if self.taken < bytes.len() {
                 return;
             }

@@ -318,8 +318,9 @@ impl Sessions {
     /// As [`Sessions::begin_role`], with kept clients: connected sessions stay connected.
     pub(crate) fn begin_role_connected(&mut self) {
         self.by_expiry.clear();
-        self.by_id
-            .retain(|_, it| it.committed_timeout_ms.is_some() || it.is_local || it.conn.is_some());
+        self.by_id.retain(|_, session| {
+            session.committed_timeout_ms.is_some() || session.is_local || session.conn.is_some()
+        });
         for session in self.by_id.values_mut() {
             session.owner = session.conn.map(|_| Owner::Here);
             session.closing = false;
@@ -345,11 +346,12 @@ impl Sessions {
 
     /// The connected sessions that got another timeout when they reconnected, or may have.
     pub(crate) fn connected_with_changed_timeout(&self) -> BTreeSet<SessionId> {
-        let is_changed = |it: &Session| match it.committed_timeout_ms {
-            Some(timeout_ms) => timeout_ms != it.timeout_ms,
-            None => it.connected_at != Zxid::ZERO,
+        let is_changed = |session: &Session| match session.committed_timeout_ms {
+            Some(timeout_ms) => timeout_ms != session.timeout_ms,
+            None => session.connected_at != Zxid::ZERO,
         };
-        let changed = self.by_id.iter().filter(|(_, it)| it.conn.is_some() && is_changed(it));
+        let changed =
+            self.by_id.iter().filter(|(_, session)| session.conn.is_some() && is_changed(session));
         changed.map(|(id, _)| *id).collect()
     }
 

@@ -69,7 +69,8 @@ impl SetWatchesSlices {
         let mut lists = vec![(0, Vec::new()); self.lists];
         while at.list < self.lists && received.len() - rest.len() < SLICE_BYTES {
             if at.left_paths == Some(0) {
-                (at.list, at.left_paths) = (at.list + 1, None);
+                at.list += 1;
+                at.left_paths = None;
                 continue;
             }
             // Null counts as empty.
@@ -87,7 +88,8 @@ impl SetWatchesSlices {
                     Some(left_paths - 1)
                 }
             };
-            (rest, at.left_bytes) = (behind, at.left_bytes - field.len());
+            rest = behind;
+            at.left_bytes -= field.len();
         }
         // Bytes after the last list are ignored, as in any request.
         let skipped = if at.list == self.lists { rest.len().min(at.left_bytes) } else { 0 };

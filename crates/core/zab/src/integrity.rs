@@ -172,7 +172,8 @@ impl Recovered {
         self.integrity = match cause {
             Cause::MetHistory(_) => Integrity::Joining,
             Cause::Superseded(_) => {
-                (self.position.current, self.ensemble) = (Epoch::ZERO, None);
+                self.position.current = Epoch::ZERO;
+                self.ensemble = None;
                 if had.zxid == Zxid::ZERO {
                     Integrity::Joining
                 } else {
@@ -182,8 +183,10 @@ impl Recovered {
             }
             // For this ensemble the disk is as good as empty.
             Cause::OtherEnsemble { .. } => {
-                (self.position.accepted, self.position.current) = (Epoch::ZERO, Epoch::ZERO);
-                (self.ensemble, self.copy_of) = (None, None);
+                self.position.accepted = Epoch::ZERO;
+                self.position.current = Epoch::ZERO;
+                self.ensemble = None;
+                self.copy_of = None;
                 Integrity::Damaged { had: Some(HistoryEnd::default()) }
             }
             // It keeps the old id, so that these files never pass for the recovered ensemble's.

@@ -86,7 +86,8 @@ impl ObserverMaster {
 
     /// This server serves in `epoch`, and observers may come.
     pub fn open(&mut self, now_ms: i64, epoch: Epoch, upstream: Upstream) {
-        (self.epoch, self.upstream) = (epoch, upstream);
+        self.epoch = epoch;
+        self.upstream = upstream;
         self.next_ping_ms = Some(now_ms + self.limits.tick_ms / 2);
     }
 
@@ -130,8 +131,10 @@ impl ObserverMaster {
 
     /// Disconnects the observers that would not enforce users and roles.
     pub(crate) fn close_without_access_control(&mut self) {
-        let enforces = |it: &Observer| it.extension.is_some_and(|it| it.has_access_control);
-        for observer in self.those(|it| it.server.is_some() && !enforces(it)) {
+        let enforces = |observer: &Observer| {
+            observer.extension.is_some_and(|extension| extension.has_access_control)
+        };
+        for observer in self.those(|observer| observer.server.is_some() && !enforces(observer)) {
             self.close(observer, Closed::NoAccessControl);
         }
     }
@@ -160,7 +163,7 @@ impl ObserverMaster {
             Input::Packets(observer, packets) => {
                 let mut packets = packets.into_iter();
                 if let Err(misbehaved) =
-                    packets.try_for_each(|it| self.receive(observer, it, history))
+                    packets.try_for_each(|packet| self.receive(observer, packet, history))
                 {
                     self.close(observer, Closed::Misbehaved(misbehaved));
                 }
@@ -293,7 +296,8 @@ impl ObserverMaster {
             known.extension = info.extension;
         }
         self.enter(observer, Stage::SentLeaderInfo);
-        let (epoch, protocol_version) = (self.epoch, PROTOCOL_VERSION);
+        let epoch = self.epoch;
+        let protocol_version = PROTOCOL_VERSION;
         let extension = info.extension.map(|theirs| Extension {
             heartbeat_timeout_ms: 0,
             ensemble: None,

@@ -23,7 +23,9 @@ pub enum SnapshotUse {
 /// Whether a learner that ends at `last` may have another history and cannot check it. Every
 /// standalone server uses the zxids of epoch 0.
 pub(crate) fn may_have_standalone_past(last: Zxid, extension: Option<Extension>) -> bool {
-    last > Zxid::ZERO && last.epoch() == 0 && extension.is_none_or(|it| it.history.is_none())
+    last > Zxid::ZERO
+        && last.epoch() == 0
+        && extension.is_none_or(|extension| extension.history.is_none())
 }
 
 /// How a learner gets the leader's history.

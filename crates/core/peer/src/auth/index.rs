@@ -36,9 +36,12 @@ struct User {
 
 impl AclIndex {
     pub(super) fn new(entries: &[Acl]) -> Self {
-        let (mut anyone, mut all_sasl) = (0, 0);
-        let (mut networks, mut users) = (Networks::default(), Vec::new());
-        let (mut all_addresses, mut digest_users) = (Networks::default(), Vec::new());
+        let mut anyone = 0;
+        let mut all_sasl = 0;
+        let mut networks = Networks::default();
+        let mut users = Vec::new();
+        let mut all_addresses = Networks::default();
+        let mut digest_users = Vec::new();
         for (entry, Acl { perms, id }) in (0..).zip(entries) {
             match id.scheme() {
                 _ if id.is_anyone() => anyone |= perms,

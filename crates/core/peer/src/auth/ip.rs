@@ -30,7 +30,8 @@ pub(super) fn is_every_address(network: &str) -> bool {
 
 /// Whether the connection's address lies in the network that the ACL names.
 pub(super) fn matches(address: &str, network: &str) -> bool {
-    let (Some((net, bits)), Some(addr)) = (parse(network), bytes(address)) else { return false };
+    let Some((net, bits)) = parse(network) else { return false };
+    let Some(addr) = bytes(address) else { return false };
     net.len() == addr.len() && prefix(&net, bits) == prefix(&addr, bits)
 }
 
@@ -108,7 +109,8 @@ fn v6_bytes(address: &str) -> Option<Vec<u8>> {
     match halves[..] {
         [whole] => groups(whole).filter(|bytes| bytes.len() == 16),
         [head, tail] => {
-            let (mut head, tail) = (groups(head)?, groups(tail)?);
+            let mut head = groups(head)?;
+            let tail = groups(tail)?;
             if head.len() + tail.len() >= 16 {
                 return None;
             }

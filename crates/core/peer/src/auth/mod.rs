@@ -108,7 +108,7 @@ impl Rules {
     /// Whether a connection with these identities may send requests at all.
     pub fn satisfies_enforcement(&self, ids: &[Id]) -> bool {
         self.enforced_schemes.is_empty()
-            || ids.iter().any(|id| self.enforced_schemes.iter().any(|s| s == id.scheme()))
+            || ids.iter().any(|id| self.enforced_schemes.iter().any(|scheme| scheme == id.scheme()))
     }
 
     /// Checks and completes an ACL that a client wants to store

@@ -37,13 +37,16 @@ pub(super) struct Caller<'a> {
 impl Caller<'_> {
     /// The identities that match as they are. A user's `digest` does not: its password may be revoked.
     pub(super) fn plain_ids(&self) -> impl Iterator<Item = &Id> + Clone {
-        let is_user = |id| self.table.is_some_and(|it| it.passwords(digest_user(id)).is_some());
+        let is_user =
+            |id| self.table.is_some_and(|table| table.passwords(digest_user(id)).is_some());
         self.ids.iter().filter(move |id| id.scheme() != "digest" || !is_user(id))
     }
 
     /// The users who have given a password. They match the `digest` entries with their name.
     pub(super) fn password_users(&self) -> impl Iterator<Item = &str> {
-        self.table.into_iter().flat_map(|it| self.ids.iter().filter_map(|id| it.password_user(id)))
+        self.table
+            .into_iter()
+            .flat_map(|table| self.ids.iter().filter_map(|id| table.password_user(id)))
     }
 }
 
@@ -132,7 +135,8 @@ impl Rules {
     #[cold]
     pub fn record_refusal(&self, ids: &[Id], action: &'static str, path: Option<&str>) {
         let address = ids.iter().find(|id| id.scheme() == "ip").map(Id::text).unwrap_or_default();
-        let (address, identities) = (address.to_owned(), self.identity_names(ids));
+        let address = address.to_owned();
+        let identities = self.identity_names(ids);
         self.access.record(Refusal { address, identities, action, path: path.map(str::to_owned) });
     }
 
@@ -204,7 +208,9 @@ impl Rules {
         match (wanted.scheme(), &self.sasl) {
             ("ip", _) => same_scheme.any(|id| ip::matches(id.text(), wanted.text())),
             ("sasl", Some(sasl)) => same_scheme.any(|id| sasl.matches(id.text(), wanted.text())),
-            ("digest", _) if caller.password_users().any(|it| it == digest_user(wanted)) => true,
+            ("digest", _) if caller.password_users().any(|user| user == digest_user(wanted)) => {
+                true
+            }
             (scheme, _) => self.is_user(scheme) && same_scheme.any(|id| id.text() == wanted.text()),
         }
     }

@@ -46,7 +46,7 @@ fn describe(ids: &[Id], rules: &Rules) -> Option<Writer> {
     // A Java follower adds the scope of an IPv6 address.
     let address: IpAddr = address.split('%').next()?.parse().ok()?;
     // Anybody can add digest identities, so those that were verified come first.
-    let super_digest = rules.digest.as_ref().and_then(|it| it.super_digest.as_deref());
+    let super_digest = rules.digest.as_ref().and_then(|digest| digest.super_digest.as_deref());
     let mut ids = ids.to_vec();
     ids.sort_by_key(|id| match id.scheme() {
         rbac::USER_SCHEME => 0,

@@ -55,7 +55,9 @@ pub fn is_valid(name: &str) -> bool {
 /// end.
 fn parts(name: &str) -> Option<Vec<&str>> {
     let mut parts = Vec::new();
-    let (mut start, mut is_quoted, mut is_escaped) = (0, false, false);
+    let mut start = 0;
+    let mut is_quoted = false;
+    let mut is_escaped = false;
     for (at, c) in name.char_indices() {
         match c {
             _ if is_escaped => is_escaped = false,
@@ -74,7 +76,8 @@ fn parts(name: &str) -> Option<Vec<&str>> {
 
 fn is_attribute(part: &str) -> bool {
     let Some((key, value)) = part.split_once('=') else { return false };
-    let (key, value) = (key.trim().to_ascii_uppercase(), value.trim_start());
+    let key = key.trim().to_ascii_uppercase();
+    let value = value.trim_start();
     let is_known = KEYWORDS.contains(&key.as_str());
     (is_known || is_number(key.strip_prefix("OID.").unwrap_or(&key))) && is_value(value)
 }

@@ -87,7 +87,9 @@ pub trait Nodes {
 impl Change {
     /// The last write of a node in a snapshot, which knows neither its session nor its writer.
     pub fn last_write(path: &str, stat: &StatPersisted, data: Data) -> Self {
-        let (zxid, time_ms, op) = (stat.mzxid, stat.mtime_ms, OpCode::SetData.code());
+        let zxid = stat.mzxid;
+        let time_ms = stat.mtime_ms;
+        let op = OpCode::SetData.code();
         Change {
             header: TxnHeader { client_id: SessionId(0), cxid: 0, zxid, time_ms, op },
             writer: None,
@@ -117,7 +119,10 @@ impl Change {
 
     /// The ACL of `node`, which is the changed node or an ancestor, unless everyone could read it.
     pub fn acl_of(&self, node: &str) -> Option<&AclList> {
-        self.restrictions.iter().find(|it| it.path_len == node.len()).map(|it| &it.acl)
+        self.restrictions
+            .iter()
+            .find(|restriction| restriction.path_len == node.len())
+            .map(|restriction| &restriction.acl)
     }
 
     /// Whether a caller who knows the path `top` could list its way down to the node and read it,
@@ -130,8 +135,9 @@ impl Change {
             let mut on_the_way = path_prefixes(&self.path).filter(|node| node.len() >= top.len());
             return on_the_way.all(|node| self.may_read(node, rules, ids));
         }
-        let mut on_the_way = self.restrictions.iter().filter(|it| it.path_len >= top.len());
-        on_the_way.all(|it| rules.acl_allows(&it.acl, perms::READ, ids))
+        let mut on_the_way =
+            self.restrictions.iter().filter(|restriction| restriction.path_len >= top.len());
+        on_the_way.all(|restriction| rules.acl_allows(&restriction.acl, perms::READ, ids))
     }
 
     /// Whether the caller could read `node`, which is the changed node or an ancestor.
@@ -219,7 +225,8 @@ fn parent_of(path: &str) -> &str {
 fn lineage<'a>(tree: &'a DataTree, path: &'a str) -> impl Iterator<Item = (usize, NodeRef<'a>)> {
     let names = path.split('/').filter(|name| !name.is_empty());
     let below = names.scan((0, NodeId::ROOT), |(len, id), name| {
-        (*len, *id) = (*len + 1 + name.len(), tree.child(*id, name)?);
+        *id = tree.child(*id, name)?;
+        *len += 1 + name.len();
         Some((*len, *id))
     });
     [(1, NodeId::ROOT)].into_iter().chain(below).map(|(len, id)| (len, tree.node(id)))
@@ -296,7 +303,8 @@ impl<N: Nodes> Resolver<'_, N> {
         path: &Arc<str>,
         restrictions: Vec<Restriction>,
     ) {
-        let (header, index) = (self.record.header, (self.changes.len() - self.first) as u32);
+        let header = self.record.header;
+        let index = (self.changes.len() - self.first) as u32;
         let path = path.clone();
         self.changes.push(Change {
             header,

@@ -46,7 +46,8 @@ impl Recorder {
         }
         if self.batches.last().is_none_or(|batch| batch.bytes > BATCH_BYTES) {
             // A batch of one transaction must not reserve room for several.
-            let (records, changes) = (Vec::with_capacity(1), Vec::with_capacity(1));
+            let records = Vec::with_capacity(1);
+            let changes = Vec::with_capacity(1);
             self.batches.push(AppliedTxns { records, changes, bytes: 0 });
         }
         let Some(batch) = self.batches.last_mut() else { return };
@@ -71,7 +72,7 @@ fn heap_bytes(txn: &Txn) -> usize {
     const OVERHEAD: usize = 32;
     let acl_bytes = |acl: &proto::AclList| match acl.is_open() {
         true => 0,
-        false => acl.entries().iter().map(|it| 3 * OVERHEAD + it.id.text().len()).sum(),
+        false => acl.entries().iter().map(|entry| 3 * OVERHEAD + entry.id.text().len()).sum(),
     };
     match txn {
         Txn::Create(create) => OVERHEAD + create.path.len() + acl_bytes(&create.acl),
@@ -81,7 +82,9 @@ fn heap_bytes(txn: &Txn) -> usize {
         | Txn::SetData { path, .. }
         | Txn::Reconfig { path, .. }
         | Txn::Check { path, .. } => OVERHEAD + path.len(),
-        Txn::CloseSession { paths } => paths.iter().flatten().map(|it| OVERHEAD + it.len()).sum(),
+        Txn::CloseSession { paths } => {
+            paths.iter().flatten().map(|path| OVERHEAD + path.len()).sum()
+        }
         Txn::Multi(parts) => parts.iter().map(|part| size_of::<Txn>() + heap_bytes(part)).sum(),
         Txn::CreateSession { .. } | Txn::Error { .. } => 0,
     }

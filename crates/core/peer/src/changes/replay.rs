@@ -67,10 +67,10 @@ impl<'a> MissedEvents<'a> {
         MissedEvents {
             rules,
             ids,
-            data: paths(|it| &it.data).chain(paths(|it| &it.exist)).collect(),
-            child: paths(|it| &it.child).collect(),
-            persistent: paths(|it| &it.persistent).collect(),
-            recursive: paths(|it| &it.persistent_recursive).collect(),
+            data: paths(|batch| &batch.data).chain(paths(|batch| &batch.exist)).collect(),
+            child: paths(|batch| &batch.child).collect(),
+            persistent: paths(|batch| &batch.persistent).collect(),
+            recursive: paths(|batch| &batch.persistent_recursive).collect(),
             events: Vec::new(),
             frame_bytes: 0,
             paths: BTreeSet::new(),
@@ -139,8 +139,10 @@ impl<'a> MissedEvents<'a> {
             return;
         };
         if change.was_readable(watched, self.rules, self.ids) {
-            let (fires_data, fires_child) = (data.is_some(), child.is_some());
-            let (zxid, path) = (change.header.zxid, change.path.clone());
+            let fires_data = data.is_some();
+            let fires_child = child.is_some();
+            let zxid = change.header.zxid;
+            let path = change.path.clone();
             self.push(Missed { zxid, kind, path, watched, fires_data, fires_child });
         }
     }
@@ -150,8 +152,10 @@ impl<'a> MissedEvents<'a> {
         let child = self.child.get(parent);
         let Some(&watched) = child.or(self.persistent.get(parent)) else { return };
         if self.may_read(change, parent) {
-            let (zxid, kind) = (change.header.zxid, EventKind::NodeChildrenChanged);
-            let (path, fires_child) = (parent.into(), child.is_some());
+            let zxid = change.header.zxid;
+            let kind = EventKind::NodeChildrenChanged;
+            let path = parent.into();
+            let fires_child = child.is_some();
             self.push(Missed { zxid, kind, path, watched, fires_data: false, fires_child });
         }
     }
@@ -189,10 +193,13 @@ impl<'a> MissedEvents<'a> {
     }
 
     fn is_revoked(&self, number: usize, event: &Missed<'_>) -> bool {
-        let on_the_way = path_prefixes(&event.path).filter(|it| it.len() >= event.watched.len());
+        let on_the_way =
+            path_prefixes(&event.path).filter(|node| node.len() >= event.watched.len());
         let mut revocations = on_the_way.filter_map(|node| self.revoked.get(node));
         !self.revoked.is_empty()
-            && revocations.any(|it| it.is_current || number < it.events_before_deletion)
+            && revocations.any(|revocation| {
+                revocation.is_current || number < revocation.events_before_deletion
+            })
     }
 
     fn may_read(&self, change: &Change, node: &str) -> bool {

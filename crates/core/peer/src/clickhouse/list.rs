@@ -52,9 +52,12 @@ impl Read<'_> {
     /// The nodes of the list, level by level; one more than its limit if there are more.
     fn select(&mut self, top: NodeId, list: &ListRequest<'_>) -> Result<Vec<NodeId>, ErrorCode> {
         let shows_children = list.with_stat || list.with_data || list.filter != ListFilter::All;
-        let (tree, client) = (self.tree, self.client);
-        let (mut nodes, mut parents) = (Vec::new(), VecDeque::from([top]));
-        let (mut paths, access_node) = (Paths::new(tree), tree.find(rbac::NODE));
+        let tree = self.tree;
+        let client = self.client;
+        let mut nodes = Vec::new();
+        let mut parents = VecDeque::from([top]);
+        let mut paths = Paths::new(tree);
+        let access_node = tree.find(rbac::NODE);
         while let Some(parent) = parents.pop_front() {
             for id in tree.child_ids(parent) {
                 if nodes.len() > list.limit as usize && !list.shuffle {

@@ -45,9 +45,12 @@ impl Read<'_> {
             return Err(ErrorCode::MarshallingError);
         }
         let cost_max = self.buffers(MULTI_COPIED_BUFFERS) + parts.len() * PART_BYTES;
-        let (mut cost, mut largest) = (0, 0);
+        let mut cost = 0;
+        let mut largest = 0;
         for part in parts {
-            let (start, splices, op) = (out.len(), self.sharing.splices.len(), part.op());
+            let start = out.len();
+            let splices = self.sharing.splices.len();
+            let op = part.op();
             MultiHeader { op: op.code(), done: false, err: 0 }.encode(out);
             let result = match part {
                 SubRequest::ClickHouse(operation) if part.is_read() => {
@@ -60,7 +63,8 @@ impl Read<'_> {
                 _ => Err(ErrorCode::MarshallingError),
             };
             let part_cost = out.len() - start + std::mem::take(&mut self.visited) * VISIT_BYTES;
-            (cost, largest) = (cost + part_cost, largest.max(part_cost));
+            cost += part_cost;
+            largest = largest.max(part_cost);
             // One part may be as large as it could be alone.
             if result == Err(ErrorCode::MarshallingError) || cost - largest > cost_max {
                 return Err(ErrorCode::MarshallingError);

@@ -121,11 +121,13 @@ fn put_results(
         Txn::Multi(parts) => (parts.clone(), &applied.parts[..]),
         single => (vec![single.clone()], std::slice::from_ref(applied)),
     };
-    let (mut results, mut descendants) = (results.iter().peekable(), Vec::new());
+    let mut results = results.iter().peekable();
+    let mut descendants = Vec::new();
     for step in steps {
         if let Some((OpCode::RemoveRecursive, top)) = step {
-            let is_descendant =
-                |it: &&Applied| it.op == OpCode::Delete.code() && it.path.as_deref() != Some(top);
+            let is_descendant = |result: &&Applied| {
+                result.op == OpCode::Delete.code() && result.path.as_deref() != Some(top)
+            };
             while let Some(deleted) = results.next_if(is_descendant) {
                 descendants.extend(deleted.path.clone());
             }

@@ -118,7 +118,8 @@ impl Prep<'_> {
             parts.push(no_change());
             return Ok(());
         }
-        let (budget, mut count) = (&mut self.removal_budget, 0);
+        let budget = &mut self.removal_budget;
+        let mut count = 0;
         let paths = self.outstanding.subtree(self.tree, top, |path| {
             count += 1;
             count <= limit && budget.take(path).is_some()

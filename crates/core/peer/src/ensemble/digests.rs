@@ -46,7 +46,8 @@ impl Peer {
     /// After a mismatch the member asks the others which tree is right.
     pub(crate) fn verify_tree(&mut self, tree: &DataTree) {
         let now_ms = self.now.monotonic_ms;
-        if tree.digest_differs() && self.member().is_some_and(|it| it.would_verify(now_ms)) {
+        if tree.digest_differs() && self.member().is_some_and(|member| member.would_verify(now_ms))
+        {
             self.report_digests(tree);
             self.drain_member_outputs(tree);
         }

@@ -126,7 +126,8 @@ impl Peer {
 
     /// A request of one of the leader's own clients.
     pub(crate) fn lead_client(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        let (source, session) = (Source::Client(request.conn), request.session);
+        let source = Source::Client(request.conn);
+        let session = request.session;
         if self.leading().is_some_and(|it| it.admits(source, request.op == OpCode::Sync)) {
             return self.start_own(request, body, tree);
         }
@@ -186,7 +187,8 @@ impl Peer {
 
     /// Proposes what the request asks for, or its refusal: the learner waits for one of them.
     fn order(&mut self, learner: LearnerId, request: &ForwardedRequest, tree: &DataTree) {
-        let (session, owner) = (request.session(), Owner::Learner(learner));
+        let session = request.session();
+        let owner = Owner::Learner(learner);
         self.sessions.claim(session, owner);
         let mut reader = Reader::with_limits(request.body(), self.settings.limits);
         let op = OpCode::from_code(request.op());

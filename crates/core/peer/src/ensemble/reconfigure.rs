@@ -82,7 +82,8 @@ impl Peer {
         if !ensemble.is_serving() {
             return ensemble.changes.finish(token, ErrorCode::ConnectionLoss);
         }
-        let (timeout_ms, now_ms) = (self.settings.session_timeout_max_ms, self.now.monotonic_ms);
+        let timeout_ms = self.settings.session_timeout_max_ms;
+        let now_ms = self.now.monotonic_ms;
         let no_conn = ConnId(u64::MAX);
         let session = self.sessions.open(timeout_ms, no_conn, now_ms);
         self.sessions.disconnect(session, no_conn, now_ms);

@@ -17,7 +17,8 @@ use crate::{ConnId, Input, Notice, Peer};
 impl Peer {
     /// Closes the paused clients unless the role that begins to serve can take them over.
     pub(super) fn check_kept_clients(&mut self) {
-        let (Some(old), Some(new)) = (self.paused_epoch(), self.current_epoch()) else { return };
+        let Some(old) = self.paused_epoch() else { return };
+        let Some(new) = self.current_epoch() else { return };
         let is_logged = self.leading().is_some() || self.leader_logs_moves();
         if new <= old {
             self.close_kept_clients(NotKept::SameLeader);
@@ -37,7 +38,8 @@ impl Peer {
             queue.into_iter().for_each(|waiting| self.submit_again(session, waiting, tree));
         }
         self.release_held_inputs(tree);
-        let (count, is_transfer) = (self.sessions.connections().count(), pause.is_transfer);
+        let count = self.sessions.connections().count();
+        let is_transfer = pause.is_transfer;
         self.notices.push(Notice::ConnectionsKept { count, is_transfer });
     }
 

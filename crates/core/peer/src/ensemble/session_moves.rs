@@ -148,7 +148,8 @@ impl Peer {
 
     /// Acts on a transaction that shows a reconnect, before it is applied.
     pub(super) fn note_session_move(&mut self, record: &TxnRecord, tree: &DataTree) {
-        let (session, zxid) = (record.header.client_id, record.header.zxid);
+        let session = record.header.client_id;
+        let zxid = record.header.zxid;
         let connected_at = is_move(record).then(|| self.sessions.connected_at(session)).flatten();
         let is_later_move = connected_at.is_some_and(|connected_at| connected_at < zxid);
         if let Some(epoch) = self.paused_epoch() {

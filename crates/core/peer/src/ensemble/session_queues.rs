@@ -86,7 +86,8 @@ impl SessionQueues {
             Waiting::Upgrade => matches!(record.txn, Txn::CreateSession { .. }),
             Waiting::ReconnectSync | Waiting::Here(_) => false,
         };
-        let at = queue.iter().take_while(|it| is_paused || !it.is_sync()).position(is_it)?;
+        let at =
+            queue.iter().take_while(|waiting| is_paused || !waiting.is_sync()).position(is_it)?;
         // The refusal may be another connection's, so it says nothing about earlier requests.
         if at > 0 && is_refused_as_moved(&record.txn) {
             return None;
@@ -147,7 +148,11 @@ impl SessionQueues {
             Waiting::Here(Pending::Read { body, .. }) => body.len(),
             Waiting::Upgrade | Waiting::ReconnectSync | Waiting::Here(_) => 0,
         };
-        self.waiting.values().flatten().map(|it| size_of::<Waiting>() + body_bytes(it)).sum()
+        self.waiting
+            .values()
+            .flatten()
+            .map(|waiting| size_of::<Waiting>() + body_bytes(waiting))
+            .sum()
     }
 }
 

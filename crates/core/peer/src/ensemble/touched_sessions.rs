@@ -25,7 +25,8 @@ impl TouchedSessions {
         if self.sessions.len() <= count_max {
             return std::mem::take(&mut self.sessions).into_iter().collect();
         }
-        let (before, from) = (self.sessions.range(..self.next), self.sessions.range(self.next..));
+        let before = self.sessions.range(..self.next);
+        let from = self.sessions.range(self.next..);
         let taken: Vec<_> = from.chain(before).take(count_max).copied().collect();
         for session in &taken {
             self.sessions.remove(session);

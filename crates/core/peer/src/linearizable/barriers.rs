@@ -47,7 +47,8 @@ impl ReadBarriers {
     pub(crate) fn request(&mut self, waiter: Waiter) {
         // An I/O thread's later barrier also covers its earlier ones.
         if let Waiter::Io { io, .. } = waiter {
-            self.next.retain(|it| !matches!(it, Waiter::Io { io: other, .. } if *other == io));
+            self.next
+                .retain(|earlier| !matches!(earlier, Waiter::Io { io: other, .. } if *other == io));
         }
         self.next.push(waiter);
     }

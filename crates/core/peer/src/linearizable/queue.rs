@@ -65,7 +65,10 @@ impl BarrierQueue {
     pub fn ended(&mut self, number: u64, is_confirmed: bool) -> Vec<ConnId> {
         let last = if is_confirmed { &mut self.confirmed } else { &mut self.refused };
         *last = number.max(*last);
-        self.waiting.extract_if(.., |(it, _)| *it <= number).map(|(_, conn)| conn).collect()
+        self.waiting
+            .extract_if(.., |(awaited, _)| *awaited <= number)
+            .map(|(_, conn)| conn)
+            .collect()
     }
 }
 

@@ -167,11 +167,11 @@ impl Looking {
             self.received.insert(from, ballot);
             // Within a round, the peer epoch only shows whether the sender already knows of the
             // establishment.
-            let supports = |b: &Ballot| match b.state {
-                ServerState::Looking => b.supports_same(&ballot),
-                _ => b.vote.leader == ballot.vote.leader,
+            let supports = |other: &Ballot| match other.state {
+                ServerState::Looking => other.supports_same(&ballot),
+                _ => other.vote.leader == ballot.vote.leader,
             };
-            let supports = |s| self.received.get(&s).is_some_and(supports);
+            let supports = |server| self.received.get(&server).is_some_and(supports);
             let enough = self.is_followed(quorums, ballot.vote.leader, supports);
             if enough && self.leads(&self.received, &ballot.vote) {
                 return Step::Join(ballot.vote);
@@ -180,11 +180,11 @@ impl Looking {
         self.settled.insert(from, ballot);
         // A follower of another server may not know its epoch yet, because a snapshot takes long.
         // To lead itself, this server requires followers that agree on the epoch too.
-        let supports = |b: &Ballot| match ballot.vote.leader == self.me {
-            true => b.supports_same(&ballot),
-            false => b.vote.leader == ballot.vote.leader,
+        let supports = |other: &Ballot| match ballot.vote.leader == self.me {
+            true => other.supports_same(&ballot),
+            false => other.vote.leader == ballot.vote.leader,
         };
-        let supports = |s| self.settled.get(&s).is_some_and(supports);
+        let supports = |server| self.settled.get(&server).is_some_and(supports);
         let enough = self.is_followed(quorums, ballot.vote.leader, supports);
         if enough && self.leads(&self.settled, &ballot.vote) {
             return Step::Join(ballot.vote);
@@ -213,7 +213,7 @@ impl Looking {
         if vote.leader == self.me {
             return self.may_vote && self.own.leader == self.me && vote.round == self.own.round;
         }
-        ballots.get(&vote.leader).is_some_and(|b| b.state == ServerState::Leading)
+        ballots.get(&vote.leader).is_some_and(|ballot| ballot.state == ServerState::Leading)
     }
 
     /// Excluded candidates rank below all others, but above an abstention.
@@ -228,12 +228,12 @@ impl Looking {
     /// Whether a quorum votes for this server's proposal.
     pub(super) fn has_quorum(&self, quorums: &Quorums) -> bool {
         // A server with weight zero never leads, even as the last candidate.
-        quorums.may_lead(self.proposal.leader) && quorums.is_quorum(|s| self.agrees(s))
+        quorums.may_lead(self.proposal.leader) && quorums.is_quorum(|server| self.agrees(server))
     }
 
     /// Whether no better vote can come: every voter agrees, or is `away`.
     pub(super) fn is_unanimous(&self, quorums: &Quorums, away: impl Fn(&ServerId) -> bool) -> bool {
-        quorums.voters().iter().all(|s| self.agrees(*s) || away(s))
+        quorums.voters().iter().all(|server| self.agrees(*server) || away(server))
     }
 
     fn agrees(&self, server: ServerId) -> bool {
@@ -244,15 +244,17 @@ impl Looking {
     /// server may be one of them.
     pub(super) fn disputed(&self, quorums: &Quorums) -> Vec<ServerId> {
         let is_looking = |ballot: &Ballot| ballot.state == ServerState::Looking;
-        let is_here = |s| self.received.get(&s).is_some_and(is_looking);
+        let is_here = |server| self.received.get(&server).is_some_and(is_looking);
         if !self.may_vote || self.has_quorum(quorums) || !quorums.is_quorum(is_here) {
             return Vec::new();
         }
         // Every server begins with a vote for itself, even if it has excluded itself.
-        let is_first_vote = |from: ServerId, s: ServerId| from == self.me && s == self.me;
-        let voted_for = |s: &ServerId| {
+        let is_first_vote = |from: ServerId, server: ServerId| from == self.me && server == self.me;
+        let voted_for = |server: &ServerId| {
             self.received.iter().any(|(from, ballot)| {
-                is_looking(ballot) && ballot.vote.leader == *s && !is_first_vote(*from, *s)
+                is_looking(ballot)
+                    && ballot.vote.leader == *server
+                    && !is_first_vote(*from, *server)
             })
         };
         self.excluded.iter().copied().filter(voted_for).collect()

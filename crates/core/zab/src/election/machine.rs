@@ -95,7 +95,8 @@ impl Election {
                 self.start(now_ms, history_end);
             }
             Input::Support { candidate, history_end } => {
-                (self.supported, self.isolated_at_ms) = (Some(candidate), None);
+                self.supported = Some(candidate);
+                self.isolated_at_ms = None;
                 self.start(now_ms, Some(history_end));
             }
             Input::Stop => {
@@ -422,7 +423,9 @@ impl Election {
             looking.ask_at_ms = Some(now_ms + wait_ms / 2);
             now_ms + wait_ms
         });
-        let away = |s: &ServerId| self.down.contains(s) || self.connectivity.isolated().contains(s);
+        let away = |server: &ServerId| {
+            self.down.contains(server) || self.connectivity.isolated().contains(server)
+        };
         if now_ms >= final_at_ms || looking.is_unanimous(&self.quorums, away) {
             let vote = looking.proposal;
             self.settle(vote);

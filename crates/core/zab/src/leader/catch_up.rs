@@ -15,7 +15,8 @@ impl Leader {
         let config = Some(self.config.clone());
         let newleader = FromLeader::NewLeader { epoch: self.epoch, config };
         let identity = self.peers.get(&learner).and_then(|peer| peer.identity);
-        let is_java = identity.is_some_and(|it| it.extension.is_none() && !it.cumulative_acks);
+        let is_java = identity
+            .is_some_and(|identity| identity.extension.is_none() && !identity.cumulative_acks);
         if is_java {
             self.send_packet(learner, newleader);
             self.propose_outstanding(now_ms, learner, self.committed);

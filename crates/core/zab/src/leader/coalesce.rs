@@ -16,7 +16,10 @@ pub(super) fn coalesce_acks(packets: Vec<FromLearner>) -> impl Iterator<Item = F
 
 /// The ACKs of NEWLEADER and UPTODATE have the counter 0. The leader waits for them, so they stay.
 fn supersedes(next: &FromLearner, packet: &FromLearner) -> bool {
-    let (FromLearner::Ack { zxid: next }, FromLearner::Ack { zxid }) = (next, packet) else {
+    let FromLearner::Ack { zxid: next } = next else {
+        return false;
+    };
+    let FromLearner::Ack { zxid } = packet else {
         return false;
     };
     zxid.counter() > 0 && next.epoch() == zxid.epoch() && next > zxid

@@ -28,13 +28,15 @@ impl Leader {
     /// Whether the connected learners are known to parse `next`. TLS addresses came with the release
     /// that sends the end of its history.
     pub fn can_learners_read(&self, next: &Configuration) -> bool {
-        let has_tls = |it: &Configuration| {
-            it.list().members.values().any(|member| member.secure_client.is_some())
+        let has_tls = |config: &Configuration| {
+            config.list().members.values().any(|member| member.secure_client.is_some())
         };
         let mut learners = self.peers.values().filter_map(|peer| peer.identity);
         !has_tls(next)
             || self.view().is_some_and(|view| has_tls(view.committed()))
-            || learners.all(|learner| learner.extension.is_some_and(|it| it.history.is_some()))
+            || learners.all(|learner| {
+                learner.extension.is_some_and(|extension| extension.history.is_some())
+            })
     }
 
     /// The version that learners are compared with.

@@ -9,7 +9,8 @@ use crate::wire::Extension;
 impl Leader {
     /// This server's ensemble, and the id to assign if no server has one; 0 assigns none.
     pub(crate) fn set_ensemble(&mut self, own: Option<EnsembleId>, new_id: u64) {
-        (self.ensemble, self.new_ensemble_id) = (own, new_id);
+        self.ensemble = own;
+        self.new_ensemble_id = new_id;
     }
 
     /// The id that it has announced.

@@ -145,7 +145,8 @@ impl Leader {
             has_access_control: true,
             history: peer.join_point,
         });
-        let (epoch, protocol_version) = (self.epoch, CUMULATIVE_ACKS_VERSION);
+        let epoch = self.epoch;
+        let protocol_version = CUMULATIVE_ACKS_VERSION;
         self.send_packet(learner, FromLeader::LeaderInfo { epoch, protocol_version, extension });
     }
 

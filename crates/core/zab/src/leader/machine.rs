@@ -299,7 +299,8 @@ impl Leader {
                 return;
             }
         }
-        (peer.last_heard_ms, peer.is_looking) = (now_ms, false);
+        peer.last_heard_ms = now_ms;
+        peer.is_looking = false;
         let stage = peer.stage;
         let result = match (stage, packet) {
             (Stage::New, FromLearner::FollowerInfo { accepted_epoch, info }) => {

@@ -111,7 +111,8 @@ impl Peer {
     /// Whether it serves and knows the messages of a leader transfer.
     pub(super) fn supports_transfer(&self) -> bool {
         let extension = self.identity.and_then(|identity| identity.extension);
-        self.stage == Stage::Serving && extension.is_some_and(|it| it.supports_transfer)
+        self.stage == Stage::Serving
+            && extension.is_some_and(|extension| extension.supports_transfer)
     }
 
     /// The server, if it counts in a quorum.

@@ -151,7 +151,9 @@ impl Leader {
     /// Whether the successor has everything, and enough learners are ready.
     pub fn may_hand_over(&self) -> bool {
         let Some(handoff) = &self.handoff else { return false };
-        let is_done = |it: &LearnerId| handoff.ready.contains(it) || !self.peers.contains_key(it);
+        let is_done = |learner: &LearnerId| {
+            handoff.ready.contains(learner) || !self.peers.contains_key(learner)
+        };
         let has_waited = match handoff.step {
             Step::WaitingForAll => handoff.prepared.iter().all(is_done),
             Step::WaitingForQuorum => true,
@@ -171,7 +173,8 @@ impl Leader {
     pub(super) fn hand_over(&mut self, now_ms: i64, owners: &[(SessionId, Option<LearnerId>)]) {
         let may_hand_over = self.may_hand_over();
         let Some(handoff) = self.handoff.as_mut().filter(|_| may_hand_over) else { return };
-        (handoff.step, handoff.due_ms) = (Step::HandedOver, now_ms + LEAVE_MAX_MS);
+        handoff.step = Step::HandedOver;
+        handoff.due_ms = now_ms + LEAVE_MAX_MS;
         let successor = handoff.successor;
         for learner in handoff.prepared.clone() {
             // The successor does not know the owners, so it could not reject a stale connection.
@@ -188,7 +191,8 @@ impl Leader {
     /// Reacts to a deadline, or to a learner that has left.
     pub(super) fn review_transfer(&mut self, now_ms: i64) {
         let Some(handoff) = &self.handoff else { return };
-        let (successor, is_due) = (handoff.successor, now_ms >= handoff.due_ms);
+        let successor = handoff.successor;
+        let is_due = now_ms >= handoff.due_ms;
         let have_left = !handoff.ready.iter().any(|learner| self.peers.contains_key(learner));
         match handoff.step {
             Step::HandedOver if is_due || have_left => self.end(Ended::Transferred(successor)),

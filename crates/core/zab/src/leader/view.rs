@@ -49,7 +49,7 @@ impl Leader {
             // The ACK of NEWLEADER covers all that was sent before it.
             let is_synced = |peer: &&Peer| peer.stage == Stage::Serving;
             let peer =
-                self.peers.values().filter(is_synced).find(|p| p.counted_as() == Some(voter));
+                self.peers.values().filter(is_synced).find(|peer| peer.counted_as() == Some(voter));
             let has = match peer {
                 Some(peer) if peer.unacked.is_empty() => self.committed,
                 _ => self.acked.get(&voter).copied().unwrap_or(Zxid::ZERO),

@@ -52,7 +52,8 @@ impl Learner {
         let has_same_snapshot = ours.snapshot == theirs.snapshot
             && ours.snapshot.is_some_and(|(zxid, _)| zxid == theirs.zxid);
         // A leader with another ensemble id is refused, and one ensemble uses a zxid only once.
-        let has_id = self.extension.is_some_and(|it| EnsembleId::confirmed(it.ensemble).is_some());
+        let has_id =
+            self.extension.is_some_and(|own| EnsembleId::confirmed(own.ensemble).is_some());
         let is_common =
             has_same_record.unwrap_or(theirs.zxid == Zxid::ZERO || has_same_snapshot || has_id);
         self.join.needs_snapshot |= !is_common;

@@ -510,7 +510,8 @@ impl Learner {
 
     pub(super) fn install_staged_snapshot(&mut self) {
         if let Some(zxid) = self.staged_snapshot {
-            let (upto, mut origin) = (self.received, self.join.origin);
+            let upto = self.received;
+            let mut origin = self.join.origin;
             // A tree that grows from the empty one is nobody's copy.
             origin.leader.take_if(|_| zxid == Zxid::ZERO);
             self.submit_to_disk(DiskCommand::InstallSnapshot { zxid, upto, origin });

@@ -14,7 +14,9 @@ impl Learner {
         let up = self.serves();
         match (self.phase, packet) {
             (Phase::Introducing, FromLeader::LeaderInfo { epoch, protocol_version, extension }) => {
-                extension.map(|extension| self.negotiate(extension)).transpose()?;
+                if let Some(extension) = extension {
+                    self.negotiate(extension)?;
+                }
                 return self.promise(epoch, protocol_version);
             }
             // An untrusted history is discarded before the leader's is appended.
@@ -37,8 +39,7 @@ impl Learner {
             }
             (Phase::Synchronizing, FromLeader::NewLeader { epoch, config }) => {
                 if epoch != self.epoch {
-                    let (expected, got) = (self.epoch, epoch);
-                    return Err(PeerMisbehaved::WrongEpoch { expected, got });
+                    return Err(PeerMisbehaved::WrongEpoch { expected: self.epoch, got: epoch });
                 }
                 if let Some(committed) = self.unmatched {
                     self.end(Ended::LeaderLacks(committed));
@@ -92,7 +93,10 @@ impl Learner {
     }
 
     pub(super) fn snapshot_received(&mut self, digest: i64) {
-        let (Phase::Receiving, Some(zxid)) = (self.phase, self.staged_snapshot) else { return };
+        if self.phase != Phase::Receiving {
+            return;
+        }
+        let Some(zxid) = self.staged_snapshot else { return };
         if self.join.snapshot.is_some_and(|(at, stated)| at == zxid && stated != digest) {
             return self.end(Ended::WrongSnapshot(zxid));
         }
@@ -138,8 +142,7 @@ impl Learner {
         let mut is_next = txn.zxid.follows(self.received, self.limits.initial_counter);
         planted!(NoContiguityCheck => is_next = true);
         if !is_next {
-            let (last, got) = (self.received, txn.zxid);
-            return Err(PeerMisbehaved::ProposalOutOfOrder { last, got });
+            return Err(PeerMisbehaved::ProposalOutOfOrder { last: self.received, got: txn.zxid });
         }
         self.remember_proposed_config(&txn)?;
         self.received = txn.zxid;

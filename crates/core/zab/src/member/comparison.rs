@@ -42,13 +42,14 @@ impl Comparison {
             })?;
             status.digests.iter().find(|(at, _)| *at == zxid).map(|(_, digest)| *digest)
         };
-        let (mut quorum, mut servers) = (None, BTreeMap::new());
+        let mut quorum = None;
+        let mut servers = BTreeMap::new();
         for &(zxid, own) in &own.recent {
             for (server, report) in present.iter() {
                 let Some(digest) = digest_of(server, zxid) else { continue };
                 servers.entry(server).or_insert(Match::at(zxid, own, digest));
                 // A copy repeats the errors of its source, so it counts only against that source.
-                let differs = |source| digest_of(source, zxid).is_some_and(|it| it != digest);
+                let differs = |source| digest_of(source, zxid).is_some_and(|other| other != digest);
                 let is_witness = |voter| {
                     digest_of(voter, zxid) == Some(digest)
                         && present.get(voter).and_then(Report::copy_of).is_none_or(differs)

@@ -47,7 +47,8 @@ impl Member {
     pub(super) fn configure_election(&mut self, now_ms: i64) {
         let Some(view) = &self.view else { return };
         let observes = view.committed().is_observer(self.me);
-        let (mut quorums, config) = (self.quorums.clone(), self.config.clone());
+        let mut quorums = self.quorums.clone();
+        let config = self.config.clone();
         if let Some(advertised) = &self.advertised {
             quorums = quorums.with_advertised(advertised.verifier().clone());
         }
@@ -96,7 +97,8 @@ impl Member {
     /// the leader failed before it could notify all servers.
     pub(super) fn newer_config(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
         let read = |text: &Option<ConfigText>| Configuration::read(text.as_ref()?).ok();
-        let (committed, proposed) = (read(&notification.config), read(&notification.proposed));
+        let committed = read(&notification.config);
+        let proposed = read(&notification.proposed);
         let is_activated = committed.is_some_and(|next| self.activate(now_ms, next).is_some());
         let is_heard = proposed.is_some_and(|next| self.note_advertised_config(now_ms, next));
         if !is_activated && !is_heard {

@@ -112,7 +112,8 @@ impl Member {
 
     fn begin_inquiry(&mut self, now_ms: i64) {
         if self.would_verify(now_ms) {
-            let (zxid, until_ms) = (self.verification.last(), now_ms + INQUIRY_MS);
+            let zxid = self.verification.last();
+            let until_ms = now_ms + INQUIRY_MS;
             self.verification.inquiry = Some(Inquiry { zxid, until_ms });
             self.probe.restart(now_ms);
         }
@@ -165,7 +166,7 @@ impl Member {
     /// Whether a zxid means the same transaction to that voter. Otherwise another digest is no
     /// dispute, but another history.
     fn shares_history_with(&self, voter: ServerId) -> bool {
-        let Some(status) = self.peers.last(voter).and_then(|it| it.status.as_ref()) else {
+        let Some(status) = self.peers.last(voter).and_then(|report| report.status.as_ref()) else {
             return false;
         };
         let own_id = EnsembleId::confirmed(self.own_ensemble());

@@ -255,7 +255,9 @@ impl Member {
         planted!(PositionFromMemory => if let Some(last) = self.planted_last.take() {
             self.recovered.position.last = last;
         });
-        (self.role, self.role_began_ms, self.participation) = (Role::Looking, now_ms, None);
+        self.role = Role::Looking;
+        self.role_began_ms = now_ms;
+        self.participation = None;
         self.review(now_ms, history);
     }
 
@@ -367,14 +369,16 @@ impl Member {
     }
 
     fn begin_leading(&mut self, now_ms: i64) {
-        let (limits, mut own) = (self.settings.limits, self.recovered.position);
+        let limits = self.settings.limits;
+        let mut own = self.recovered.position;
         if !self.is_trusted() {
             own.accepted = own.accepted.max(self.peers.promise_floor(None));
         }
         let mut leader = match self.view.clone() {
             Some(view) => Leader::dynamic(now_ms, self.me, limits, view, own),
             None => {
-                let (quorums, config) = (self.quorums.clone(), self.config.clone());
+                let quorums = self.quorums.clone();
+                let config = self.config.clone();
                 Leader::new(now_ms, self.me, limits, quorums, config, own)
             }
         };
@@ -402,7 +406,8 @@ impl Member {
     }
 
     fn begin_learning(&mut self, now_ms: i64, state: ServerState, vote: Vote) {
-        let (limits, leader) = (self.settings.limits, vote.leader);
+        let limits = self.settings.limits;
+        let leader = vote.leader;
         let Recovered { position, integrity, .. } = self.recovered;
         let is_below_floor = matches!(self.participation, Some(Participation::Supports(_, best)) if vote.history_end < best);
         let kind = match state == ServerState::Observing || is_below_floor {

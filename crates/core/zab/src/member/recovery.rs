@@ -65,7 +65,8 @@ impl Member {
         notification: &Notification,
         history: &dyn History,
     ) -> bool {
-        let (own, integrity) = (self.recovered.ensemble, self.recovered.integrity);
+        let own = self.recovered.ensemble;
+        let integrity = self.recovered.integrity;
         let theirs = notification.status.as_ref().and_then(|status| Recovery::of(status.ensemble));
         let Some(recovery) = theirs.filter(|_| theirs != Recovery::of(own)) else { return false };
         if matches!(self.role, Role::Draining) {
@@ -73,7 +74,8 @@ impl Member {
         }
         let list = notification.config.as_ref().and_then(|text| Configuration::read(text).ok());
         if !self.is_listed(from) {
-            let has_removed_me = list.is_some_and(|it| !it.list().members.contains_key(&self.me));
+            let has_removed_me =
+                list.is_some_and(|config| !config.list().members.contains_key(&self.me));
             if has_removed_me && self.former.servers.contains(&from) {
                 self.log_rival(now_ms, from);
             }
@@ -130,9 +132,11 @@ impl Member {
 /// A recovered list counts only from a sender with the recovered history. Any other sender does not
 /// set the receiver aside, which could then elect a leader of that list in an old epoch.
 pub(super) fn drop_second_hand_list(notification: &mut Notification) {
-    let (Some(status), Some(config)) = (&notification.status, &notification.config) else { return };
+    let Some(status) = &notification.status else { return };
+    let Some(config) = &notification.config else { return };
     let listed = Epoch::of(Zxid(config.version().unwrap_or(0)));
     if Recovery::may_separate(status.history_end.peer_epoch, listed) {
-        (notification.config, notification.proposed) = (None, None);
+        notification.config = None;
+        notification.proposed = None;
     }
 }

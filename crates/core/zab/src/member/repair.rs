@@ -46,7 +46,8 @@ impl Member {
             return;
         }
         let assessment = self.assess(now_ms, history);
-        let (mut cause, best) = (assessment.cause, assessment.best);
+        let mut cause = assessment.cause;
+        let best = assessment.best;
         if cause.is_none() && self.recovered.integrity == Integrity::Intact {
             cause = self.verify(now_ms, &assessment.comparison);
             self.update_doubts();

@@ -56,8 +56,8 @@ impl Member {
         {
             notification.round = notification.round.max(own.round);
         }
-        let (wants_reply, is_isolated) =
-            report.status.as_ref().map_or((false, false), |s| (s.wants_reply, s.is_isolated));
+        let wants_reply = report.status.as_ref().is_some_and(|status| status.wants_reply);
+        let is_isolated = report.status.as_ref().is_some_and(|status| status.is_isolated);
         let client_port = report.status.as_ref().map_or(0, |status| status.client_port);
         if client_port != 0 && (0..=255).contains(&from.0) {
             self.client_ports.insert(from, client_port);
@@ -68,7 +68,7 @@ impl Member {
             self.without_id.insert(from);
         }
         if from != self.me && self.consulted_quorums().is_voter(from) {
-            let has_offered = self.peers.last(from).is_some_and(|it| self.is_offered_data(it));
+            let has_offered = self.peers.last(from).is_some_and(|last| self.is_offered_data(last));
             if self.is_offered_data(&report) && !has_offered {
                 // The sender's former disk may have acknowledged a write since those reports.
                 self.peers.expire_unused();
@@ -99,8 +99,11 @@ impl Member {
     /// When the voters have to be asked for their status.
     pub(super) fn next_probe_ms(&self) -> Option<i64> {
         let own = self.own_ensemble();
-        let is_foreign =
-            |voter| self.peers.last(voter).is_some_and(|r| EnsembleId::conflict(r.ensemble(), own));
+        let is_foreign = |voter| {
+            self.peers
+                .last(voter)
+                .is_some_and(|report| EnsembleId::conflict(report.ensemble(), own))
+        };
         // Only the status of the others shows whether the ensemble has to give way to that data.
         let has_offer = || self.peers.all().any(|report| self.is_offered_data(report));
         let depends_on_others = match self.role {

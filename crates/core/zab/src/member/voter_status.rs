@@ -161,7 +161,9 @@ impl VoterReports {
             (has_role && history_end.peer_epoch > current.0.into()).then_some(leader)
         };
         let mut leaders = self.reports.keys().filter_map(|server| leader_of(*server));
-        leaders.find(|it| quorums.committed().is_quorum(|server| leader_of(server) == Some(*it)))
+        leaders.find(|leader| {
+            quorums.committed().is_quorum(|server| leader_of(server) == Some(*leader))
+        })
     }
 
     /// The highest epoch that a server without a disk can have promised to a voter of `ensemble`: a
@@ -217,7 +219,8 @@ impl<'a> Present<'a> {
             report.is_intact() && !EnsembleId::conflict(report.ensemble(), id)
         };
         self.iter().any(|(_, one)| {
-            let is_intact = |server| self.get(server).is_some_and(|r| intact_in(one.ensemble(), r));
+            let is_intact =
+                |server| self.get(server).is_some_and(|report| intact_in(one.ensemble(), report));
             (one.ensemble().is_some() || self.foreign().is_empty())
                 && self.quorums.is_quorum(is_intact)
         })

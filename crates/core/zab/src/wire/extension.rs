@@ -89,7 +89,8 @@ fn put_fingerprint(Fingerprint { zxid, record, snapshot }: Fingerprint, out: &mu
 fn fingerprint(r: &mut Reader<'_>) -> Option<Fingerprint> {
     let zxid = Zxid(r.i64().ok()?);
     let record = u32::try_from(r.i64().ok()?).ok().map(RecordHash);
-    let (snapshot_zxid, digest) = (Zxid(r.i64().ok()?), r.i64().ok()?);
+    let snapshot_zxid = Zxid(r.i64().ok()?);
+    let digest = r.i64().ok()?;
     let snapshot = (snapshot_zxid >= Zxid::ZERO).then_some((snapshot_zxid, digest));
     Some(Fingerprint { zxid, record, snapshot })
 }
@@ -214,7 +215,8 @@ fn put_ensemble(id: Option<EnsembleId>, out: &mut Vec<u8>) {
 
 /// The outer `None` is a message that ends too early.
 fn ensemble(r: &mut Reader<'_>) -> Option<Option<EnsembleId>> {
-    let (value, is_confirmed) = (r.i64().ok()? as u64, r.bool().ok()?);
+    let value = r.i64().ok()? as u64;
+    let is_confirmed = r.bool().ok()?;
     Some((value != 0).then_some(EnsembleId { value, is_confirmed }))
 }
 

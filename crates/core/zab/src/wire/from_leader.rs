@@ -192,7 +192,9 @@ impl FromLeader {
             PacketKind::NewLeader => FromLeader::NewLeader {
                 epoch: epoch(kind, zxid)?,
                 // A single byte is no configuration either (Learner.syncWithLeader).
-                config: data.filter(|d| d.len() > 1).map(|d| ConfigText::from_bytes(&d)),
+                config: data
+                    .filter(|text| text.len() > 1)
+                    .map(|text| ConfigText::from_bytes(&text)),
             },
             PacketKind::UpToDate => FromLeader::UpToDate,
             PacketKind::Proposal => FromLeader::Proposal(txn(kind, zxid, data)?),

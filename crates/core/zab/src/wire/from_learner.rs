@@ -216,13 +216,19 @@ impl ForwardedRequest {
     }
 
     fn into_packet(self) -> QuorumPacket {
-        let (data, authinfo) = (Some(self.data), self.authinfo);
-        QuorumPacket { kind: PacketKind::Request, zxid: Zxid(-1), data, authinfo }
+        QuorumPacket {
+            kind: PacketKind::Request,
+            zxid: Zxid(-1),
+            data: Some(self.data),
+            authinfo: self.authinfo,
+        }
     }
 
     fn decode(data: Payload, authinfo: Option<Arc<[Id]>>) -> Result<Self, Error> {
         let mut r = Reader::new(&data);
-        let (session, cxid, op) = (SessionId(r.i64()?), r.i32()?, r.i32()?);
+        let session = SessionId(r.i64()?);
+        let cxid = r.i32()?;
+        let op = r.i32()?;
         Ok(ForwardedRequest { session, cxid, op, data, authinfo })
     }
 }

@@ -89,7 +89,7 @@ impl HostPort {
             Some(rest) => rest.split_once("]:").ok_or_else(bad)?,
             None => text.split_once(':').ok_or_else(bad)?,
         };
-        let digits = !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit());
+        let digits = !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit());
         if host.is_empty() || !digits {
             return Err(bad());
         }
