@@ -101,25 +101,23 @@ impl Context {
         let extra = usize::from(extra);
         let mut signed_header = *header;
         let key_usage = self.side.usages().1;
-        match flags & IS_ENCRYPTED != 0 {
-            true => {
-                // The plaintext ends in a copy of the header with a zero RRC field.
-                signed_header[6..8].fill(0);
-                let plain = self.key.decrypt(key_usage, &body)?;
-                let message = plain.strip_suffix(&signed_header);
-                let message = message.and_then(|message| message.len().checked_sub(extra));
-                let size = message.ok_or(Error::Malformed("an encrypted wrap token"))?;
-                Ok(plain[..size].to_vec())
-            }
-            false => {
-                signed_header[4..8].fill(0);
-                let size = body.len().checked_sub(extra).ok_or(Error::Malformed("a checksum"))?;
-                let (message, sum) = body.split_at(size);
-                let parts = [message, &signed_header];
-                match self.key.is_checksum(key_usage, &parts, sum) {
-                    true => Ok(message.to_vec()),
-                    false => Err(Error::WrongKey),
-                }
+        if flags & IS_ENCRYPTED != 0 {
+            // The plaintext ends in a copy of the header with a zero RRC field.
+            signed_header[6..8].fill(0);
+            let plain = self.key.decrypt(key_usage, &body)?;
+            let message = plain.strip_suffix(&signed_header);
+            let message = message.and_then(|message| message.len().checked_sub(extra));
+            let size = message.ok_or(Error::Malformed("an encrypted wrap token"))?;
+            Ok(plain[..size].to_vec())
+        } else {
+            signed_header[4..8].fill(0);
+            let size = body.len().checked_sub(extra).ok_or(Error::Malformed("a checksum"))?;
+            let (message, sum) = body.split_at(size);
+            let parts = [message, &signed_header];
+            if self.key.is_checksum(key_usage, &parts, sum) {
+                Ok(message.to_vec())
+            } else {
+                Err(Error::WrongKey)
             }
         }
     }

@@ -220,14 +220,15 @@ impl Peer {
 
     pub(crate) fn session_reply(&mut self, origin: &Origin, valid: bool, timeout_ms: i32) {
         let read_only = origin.with_read_only.then_some(self.is_read_only());
-        let response = match valid {
-            true => ConnectResponse {
+        let response = if valid {
+            ConnectResponse {
                 timeout_ms,
                 session_id: origin.session,
                 password: self.session_password(origin.session),
                 read_only,
-            },
-            false => ConnectResponse::refused(read_only),
+            }
+        } else {
+            ConnectResponse::refused(read_only)
         };
         let batch = self.batch_for(origin.conn);
         let mut frame = Frame::bare(&mut batch.bytes);
@@ -261,9 +262,10 @@ impl Peer {
 /// In a large number, a watcher with several matching watches counts for each.
 fn watcher_count(event: &Event) -> usize {
     let sum = event.recipients.iter().map(|set| set.as_slice().len()).sum();
-    match event.recipients.len() > 1 && sum <= COUNTED_EXACTLY_MAX {
-        true => event.watchers().len(),
-        false => sum,
+    if event.recipients.len() > 1 && sum <= COUNTED_EXACTLY_MAX {
+        event.watchers().len()
+    } else {
+        sum
     }
 }
 

@@ -52,10 +52,12 @@ pub(crate) struct MemoryGrowth {
 impl MemoryGrowth {
     pub(crate) fn add(&mut self, path: &str, is_temporary: bool, bytes: i64) {
         self.has_addition |= bytes > 0;
-        match (is_temporary, path.starts_with("/zookeeper/")) {
-            (true, _) => self.temporary += bytes,
-            (false, true) => self.system += bytes,
-            (false, false) => self.other += bytes,
+        if is_temporary {
+            self.temporary += bytes;
+        } else if path.starts_with("/zookeeper/") {
+            self.system += bytes;
+        } else {
+            self.other += bytes;
         }
     }
 

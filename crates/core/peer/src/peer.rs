@@ -345,9 +345,10 @@ impl Peer {
     /// When local or global sessions expire unless they are touched, earliest first. Only a leader
     /// knows this for global sessions.
     pub fn expiry(&self, of_local: bool) -> Vec<ExpiryBucket> {
-        match of_local || self.state() == ServerState::Leading {
-            true => self.sessions.expiry(of_local),
-            false => Vec::new(),
+        if of_local || self.state() == ServerState::Leading {
+            self.sessions.expiry(of_local)
+        } else {
+            Vec::new()
         }
     }
 

@@ -112,11 +112,10 @@ impl Prep<'_> {
         let path = some(&create.path)?;
         let parent_path = cut_parent(path)?;
         self.check_not_virtual(path)?;
-        let acl = match is_marked_create(path, create.acl.as_ref()) {
-            true => rbac::node_acl(),
-            false => {
-                self.rules.fix_up(create.acl.as_ref(), self.ids, &mut self.acl_budget_bytes)?
-            }
+        let acl = if is_marked_create(path, create.acl.as_ref()) {
+            rbac::node_acl()
+        } else {
+            self.rules.fix_up(create.acl.as_ref(), self.ids, &mut self.acl_budget_bytes)?
         };
         let parent = self.state(parent_path)?;
         let is_access_node = rbac::is_node(path.as_bytes());
@@ -160,10 +159,11 @@ impl Prep<'_> {
         if mode.is_ttl() && !self.settings.ephemeral.extended_types {
             return Err(ErrorCode::Unimplemented);
         }
-        let ttl_fits = match mode.is_ttl() {
-            true => EphemeralType::ttl_owner(create.ttl_ms).is_some(),
+        let ttl_fits = if mode.is_ttl() {
+            EphemeralType::ttl_owner(create.ttl_ms).is_some()
+        } else {
             // Java logs a createTTL without TTL flags and then fails to apply it.
-            false => create.ttl_ms < 0 && create.op != OpCode::CreateTtl,
+            create.ttl_ms < 0 && create.op != OpCode::CreateTtl
         };
         if ttl_fits { Ok(mode) } else { Err(ErrorCode::BadArguments) }
     }

@@ -76,9 +76,10 @@ impl Client<'_> {
     #[inline]
     fn check(&self, path: &str, acl: &AclList, wanted: i32) -> Result<(), ErrorCode> {
         let cache = self.grant_cache.filter(|_| wanted & perms::READ != 0 && acl.is_open());
-        match cache.is_some_and(|cache| cache.allows_read(&self.rules.access, path)) {
-            true => Ok(()),
-            false => self.rules.check(path, acl, wanted, self.ids),
+        if cache.is_some_and(|cache| cache.allows_read(&self.rules.access, path)) {
+            Ok(())
+        } else {
+            self.rules.check(path, acl, wanted, self.ids)
         }
     }
 }
@@ -371,9 +372,10 @@ impl<'a> Read<'a> {
 
     fn acl(&self, path: &str, out: &mut Vec<u8>) -> Result<(), ErrorCode> {
         let node = self.readable(path, perms::READ | perms::ADMIN)?;
-        match self.client.rules.allows(path, node.acl(), perms::ADMIN, self.client.ids) {
-            true => node.acl().encode(out),
-            false => masked(node.acl()).encode(out),
+        if self.client.rules.allows(path, node.acl(), perms::ADMIN, self.client.ids) {
+            node.acl().encode(out)
+        } else {
+            masked(node.acl()).encode(out)
         }
         node.stat().encode(out);
         Ok(())

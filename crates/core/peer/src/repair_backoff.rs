@@ -23,9 +23,10 @@ impl RepairBackoff {
         if now_ms < self.next_ms {
             return false;
         }
-        self.backoff_ms = match now_ms > self.next_ms + RESET_AFTER_MS {
-            true => BACKOFF_MIN_MS,
-            false => BACKOFF_MAX_MS.min(2 * self.backoff_ms),
+        self.backoff_ms = if now_ms > self.next_ms + RESET_AFTER_MS {
+            BACKOFF_MIN_MS
+        } else {
+            BACKOFF_MAX_MS.min(2 * self.backoff_ms)
         };
         self.next_ms = now_ms + self.backoff_ms;
         true

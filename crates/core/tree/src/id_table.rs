@@ -213,9 +213,10 @@ mod tests {
             let steps = toggled.into_iter().map(|id| (id, true));
             for (id, may_insert) in steps.chain((0..80).map(|id| (id, false))) {
                 present[id] = !present[id] && may_insert;
-                match present[id] {
-                    true => table.insert(hashes[id], id as u32),
-                    false => table.remove(hashes[id], id as u32),
+                if present[id] {
+                    table.insert(hashes[id], id as u32);
+                } else {
+                    table.remove(hashes[id], id as u32);
                 }
                 let is_found = |id: usize| table.find(hashes[id], |it| it == id as u32).is_some();
                 prop_assert_eq!(std::array::from_fn(is_found), present);

@@ -102,9 +102,10 @@ impl DataTree {
 
 /// The most that a leaf with such a name and data takes outside its slot.
 pub fn content_bytes(name_len: usize, data_len: usize) -> usize {
-    match is_small(name_len, data_len) {
-        true => allocated(PACKED_FIELDS_MAX_BYTES + name_len + data_len),
-        false => size_of::<Full>() + allocated(name_len) + shared_bytes(data_len),
+    if is_small(name_len, data_len) {
+        allocated(PACKED_FIELDS_MAX_BYTES + name_len + data_len)
+    } else {
+        size_of::<Full>() + allocated(name_len) + shared_bytes(data_len)
     }
 }
 

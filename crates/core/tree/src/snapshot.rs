@@ -169,9 +169,10 @@ impl Snapshot {
         }
         let node = &arena[id];
         // Of a walked node only the name is needed, for the paths of its children.
-        let mut saved = match walked {
-            true => Node::new(node.name(), DataRef::NULL, acl::OPEN, &StatPersisted::default()),
-            false => node.clone(),
+        let mut saved = if walked {
+            Node::new(node.name(), DataRef::NULL, acl::OPEN, &StatPersisted::default())
+        } else {
+            node.clone()
         };
         saved.parent = node.parent;
         self.memory_bytes += saved.heap_bytes();

@@ -14,9 +14,10 @@ fn java_digest(tree: &DataTree, charset: Charset) -> i64 {
         let (path, node) = (tree.path(id), tree.node(id));
         // With an empty path, the hashed bytes are the data alone.
         let bytes = [&charset.encode(&path), node.data().bytes().unwrap_or_default()].concat();
-        sum += match path.is_ascii() {
-            true => node.digest(),
-            false => tree::node_digest("", &proto::Data::new(&bytes), &node.persisted()),
+        sum += if path.is_ascii() {
+            node.digest()
+        } else {
+            tree::node_digest("", &proto::Data::new(&bytes), &node.persisted())
         };
     }
     sum

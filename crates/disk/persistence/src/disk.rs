@@ -409,8 +409,5 @@ fn names(folders: &[PathBuf]) -> String {
 }
 
 fn classify_error(error: Error) -> ExecuteError {
-    match error.is_disk_full() {
-        true => ExecuteError::DiskFull(error),
-        false => ExecuteError::Storage(error),
-    }
+    if error.is_disk_full() { ExecuteError::DiskFull(error) } else { ExecuteError::Storage(error) }
 }

@@ -53,9 +53,10 @@ impl EventAcls {
             let told: BTreeSet<String> = event_paths(&missed.take_frames()).collect();
             let is_event = |change: &&Change| !matches!(change.kind, ChangeKind::SetAcl { .. });
             for Change { path, .. } in self.changes.iter().filter(is_event) {
-                let is_wrong = match told.contains(&**path) {
-                    true => path_prefixes(path).any(|node| is_hidden(tree, node, &ids)),
-                    false => !path_prefixes(path).any(|node| self.was_ever_hidden(node, &ids)),
+                let is_wrong = if told.contains(&**path) {
+                    path_prefixes(path).any(|node| is_hidden(tree, node, &ids))
+                } else {
+                    !path_prefixes(path).any(|node| self.was_ever_hidden(node, &ids))
                 };
                 if is_wrong {
                     let what = format!("{ids:?} and {path}: the replay names {told:?}");

@@ -404,10 +404,7 @@ fn put_result(txn: &Txn, applied: &Applied, out: &mut Vec<u8>) {
                     op => op,
                 };
                 MultiHeader { op: op.code(), done: false, err: applied.err }.encode(out);
-                match has_failed {
-                    true => out.put_i32(applied.err),
-                    false => put_result(txn, applied, out),
-                }
+                if has_failed { out.put_i32(applied.err) } else { put_result(txn, applied, out) }
             }
             MultiHeader::END.encode(out);
         }

@@ -107,9 +107,10 @@ impl Key {
     /// A key from a keytab or a message.
     pub fn new(number: i32, bytes: &[u8]) -> Result<Self, Error> {
         let cipher = Cipher::from_number(number).ok_or(Error::Cipher(number))?;
-        match bytes.len() == cipher.key_bytes() {
-            true => Ok(Key { cipher, bytes: bytes.to_vec() }),
-            false => Err(Error::Malformed("a key")),
+        if bytes.len() == cipher.key_bytes() {
+            Ok(Key { cipher, bytes: bytes.to_vec() })
+        } else {
+            Err(Error::Malformed("a key"))
         }
     }
 

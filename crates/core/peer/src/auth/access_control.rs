@@ -127,9 +127,10 @@ impl AccessControl {
 
     /// The password of a session; `None` if it needs a key that is not here.
     pub(crate) fn session_password(&self, id: SessionId) -> Option<[u8; 16]> {
-        match session::has_secret_password(id) {
-            true => self.read().document().session_key.as_ref().map(|key| key.password(id)),
-            false => Some(session::password(id)),
+        if session::has_secret_password(id) {
+            self.read().document().session_key.as_ref().map(|key| key.password(id))
+        } else {
+            Some(session::password(id))
         }
     }
 

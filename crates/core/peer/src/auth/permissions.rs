@@ -93,10 +93,12 @@ impl Rules {
 
     /// As [`Rules::check`], for something that the caller has not asked for: no refusal is recorded.
     pub fn allows(&self, path: &str, acl: &AclList, wanted: i32, ids: &[Id]) -> bool {
-        match self.access.is_enabled() {
-            _ if rbac::is_node(path.as_bytes()) => is_super(ids),
-            true => self.allows_under(&self.access.read(), path, acl, wanted, ids),
-            false => self.acl_allows(acl, wanted, ids),
+        if rbac::is_node(path.as_bytes()) {
+            is_super(ids)
+        } else if self.access.is_enabled() {
+            self.allows_under(&self.access.read(), path, acl, wanted, ids)
+        } else {
+            self.acl_allows(acl, wanted, ids)
         }
     }
 
@@ -171,10 +173,12 @@ impl Rules {
         let public = wanted & table.granted(path, ids).unwrap_or(wanted);
         // Anybody may change the ACL of an open parent, and so could replace a protected node.
         let is_top = || table.protected_top(path::parent(path).unwrap_or_default()).is_none();
-        let is_allowed = match self.is_unrestricted(acl) {
-            true => public != 0,
-            false if is_child && public == 0 && is_top() => false,
-            false => self.entries_allow(acl, Caller { ids, wanted, public, table: Some(table) }),
+        let is_allowed = if self.is_unrestricted(acl) {
+            public != 0
+        } else if is_child && public == 0 && is_top() {
+            false
+        } else {
+            self.entries_allow(acl, Caller { ids, wanted, public, table: Some(table) })
         };
         is_allowed || is_super(ids)
     }

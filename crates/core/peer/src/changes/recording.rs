@@ -70,9 +70,12 @@ impl Recorder {
 fn heap_bytes(txn: &Txn) -> usize {
     /// The counters of a shared string, and the allocator's rounding.
     const OVERHEAD: usize = 32;
-    let acl_bytes = |acl: &proto::AclList| match acl.is_open() {
-        true => 0,
-        false => acl.entries().iter().map(|entry| 3 * OVERHEAD + entry.id.text().len()).sum(),
+    let acl_bytes = |acl: &proto::AclList| {
+        if acl.is_open() {
+            0
+        } else {
+            acl.entries().iter().map(|entry| 3 * OVERHEAD + entry.id.text().len()).sum()
+        }
     };
     match txn {
         Txn::Create(create) => OVERHEAD + create.path.len() + acl_bytes(&create.acl),

@@ -154,9 +154,10 @@ proptest! {
     ) {
         let (mut world, rules) = (World::new(), Rules::default());
         let mut batches = [SetWatches::default()];
-        let (mode, list) = match is_recursive {
-            true => (AddWatchMode::PersistentRecursive, &mut batches[0].persistent_recursive),
-            false => (AddWatchMode::Persistent, &mut batches[0].persistent),
+        let (mode, list) = if is_recursive {
+            (AddWatchMode::PersistentRecursive, &mut batches[0].persistent_recursive)
+        } else {
+            (AddWatchMode::Persistent, &mut batches[0].persistent)
         };
         list.push(top.into());
         world.watches.add(top, mode, WatcherId(1));

@@ -111,9 +111,10 @@ impl Read<'_> {
         out.put_count(Some(nodes.len()));
         let mut paths = Paths::new(self.tree);
         for id in nodes {
-            match list.is_recursive {
-                true => out.put_string(paths.get(*id).get(prefix_len..)),
-                false => out.put_string(Some(self.tree.node(*id).name())),
+            if list.is_recursive {
+                out.put_string(paths.get(*id).get(prefix_len..))
+            } else {
+                out.put_string(Some(self.tree.node(*id).name()))
             }
             self.check_reply_size(out)?;
         }

@@ -171,9 +171,10 @@ impl Peer {
             && self.leader_logs_moves()
             && let Some(conn) = self.sessions.detach(session)
         {
-            match self.learning().is_some_and(|it| it.reconnects(session) > 0) {
-                true => self.close(conn, CloseReason::Reconnected),
-                false => self.close_moved(session, conn),
+            if self.learning().is_some_and(|it| it.reconnects(session) > 0) {
+                self.close(conn, CloseReason::Reconnected)
+            } else {
+                self.close_moved(session, conn)
             }
         }
     }

@@ -261,9 +261,10 @@ impl Node {
 impl Body {
     /// For a node without children.
     fn new(name: &[u8], data: DataRef<'_>, acl: u32, stat: &StatPersisted) -> Self {
-        match Packed::fits(name, data, stat) {
-            true => Body::Packed(Packed::new(name, data, acl, stat)),
-            false => Body::Full(Full::new(name, data, acl, stat)),
+        if Packed::fits(name, data, stat) {
+            Body::Packed(Packed::new(name, data, acl, stat))
+        } else {
+            Body::Full(Full::new(name, data, acl, stat))
         }
     }
 }

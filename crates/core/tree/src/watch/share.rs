@@ -77,9 +77,10 @@ impl Watches {
         self.forget_minor_refusals();
         let leaving: usize = self.evicted.iter().map(|it| self.memory_bytes_of(*it)).sum();
         let mut total = self.memory_bytes().saturating_sub(leaving);
-        let mut candidates: Vec<WatcherId> = match total > self.memory.max {
-            true => self.data.watchers().chain(self.child.watchers()).collect(),
-            false => self.refused.iter().copied().collect(),
+        let mut candidates: Vec<WatcherId> = if total > self.memory.max {
+            self.data.watchers().chain(self.child.watchers()).collect()
+        } else {
+            self.refused.iter().copied().collect()
         };
         candidates.retain(|it| self.memory_bytes_of(*it) > WATCHER_MIN_BYTES);
         candidates.sort_by_cached_key(|it| (Reverse(self.memory_bytes_of(*it)), *it));

@@ -242,9 +242,10 @@ impl Table {
 }
 
 fn entry_bytes(entry: &Entry) -> usize {
-    match entry.watchers.is_empty() {
-        true => 0,
-        false => path_bytes(&entry.path) + usize::from(entry.watchers.is_many()) * MANY_BYTES,
+    if entry.watchers.is_empty() {
+        0
+    } else {
+        path_bytes(&entry.path) + usize::from(entry.watchers.is_many()) * MANY_BYTES
     }
 }
 

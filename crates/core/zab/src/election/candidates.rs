@@ -68,10 +68,7 @@ impl Candidates {
             if now_ms - failures.last_ms < excluded_ms {
                 continue;
             }
-            match failures.are_too_many(max) {
-                true => failures.retry(),
-                false => failures.count = 0,
-            }
+            if failures.are_too_many(max) { failures.retry() } else { failures.count = 0 }
         }
         let too_often = self.failures.iter().filter(|(_, failures)| failures.are_too_many(max));
         too_often.map(|(server, _)| *server).collect()

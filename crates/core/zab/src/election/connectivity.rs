@@ -31,10 +31,7 @@ impl Connectivity {
 
     /// Returns whether that is a change.
     pub(super) fn set_isolated(&mut self, server: ServerId, is_isolated: bool) -> bool {
-        match is_isolated {
-            true => self.isolated.insert(server),
-            false => self.isolated.remove(&server),
-        }
+        if is_isolated { self.isolated.insert(server) } else { self.isolated.remove(&server) }
     }
 
     pub(super) fn reaches_quorum(&self, me: ServerId, quorums: &Quorums) -> bool {

@@ -180,9 +180,12 @@ impl Looking {
         self.settled.insert(from, ballot);
         // A follower of another server may not know its epoch yet, because a snapshot takes long.
         // To lead itself, this server requires followers that agree on the epoch too.
-        let supports = |other: &Ballot| match ballot.vote.leader == self.me {
-            true => other.supports_same(&ballot),
-            false => other.vote.leader == ballot.vote.leader,
+        let supports = |other: &Ballot| {
+            if ballot.vote.leader == self.me {
+                other.supports_same(&ballot)
+            } else {
+                other.vote.leader == ballot.vote.leader
+            }
         };
         let supports = |server| self.settled.get(&server).is_some_and(supports);
         let enough = self.is_followed(quorums, ballot.vote.leader, supports);
@@ -201,9 +204,10 @@ impl Looking {
         leader: ServerId,
         supports: impl Fn(ServerId) -> bool,
     ) -> bool {
-        match leader == self.me {
-            true => quorums.is_quorum(supports),
-            false => quorums.committed().is_quorum(supports),
+        if leader == self.me {
+            quorums.is_quorum(supports)
+        } else {
+            quorums.committed().is_quorum(supports)
         }
     }
 

@@ -377,13 +377,16 @@ impl Election {
         if notification.zxid != NOTHING_LOADED {
             self.oracle.saw_other_voter(now_ms);
         }
-        let step = match self.quorums.is_voter(notification.leader) {
-            true if trusts_leader => Step::Join(ballot(notification).vote),
-            true => looking.take(&self.quorums, from, ballot(notification)),
-            false if takes_configs && notification.state == ServerState::Looking => {
-                looking.catch_up(notification.round)
+        let step = if self.quorums.is_voter(notification.leader) {
+            if trusts_leader {
+                Step::Join(ballot(notification).vote)
+            } else {
+                looking.take(&self.quorums, from, ballot(notification))
             }
-            false => return,
+        } else if takes_configs && notification.state == ServerState::Looking {
+            looking.catch_up(notification.round)
+        } else {
+            return;
         };
         self.round = looking.round();
         match step {
@@ -472,10 +475,11 @@ impl Election {
         }
         let Phase::Looking(looking, _) = &mut self.phase else { return };
         let Settings { notification_interval_min_ms: shortest, .. } = self.settings;
-        let longest = match looking.may_vote() {
-            true => self.settings.notification_interval_max_ms,
+        let longest = if looking.may_vote() {
+            self.settings.notification_interval_max_ms
+        } else {
             // No voter announces a leader to it, so it has to poll.
-            false => self.settings.notification_interval_max_ms.min(shortest.saturating_mul(10)),
+            self.settings.notification_interval_max_ms.min(shortest.saturating_mul(10))
         };
         looking.interval_ms = looking.interval_ms.saturating_mul(2).min(longest);
         looking.notify_at_ms = now_ms + looking.interval_ms;

@@ -111,19 +111,17 @@ impl Leader {
         dynamic.proposed = None;
         let next = dynamic.view.last_seen().clone();
         let stays = dynamic.view.committed().keeps_leader(self.me, &next);
-        let designated_leader = match stays {
-            true => self.me,
-            false => self.best_successor(&next, txn.zxid),
-        };
+        let designated_leader = if stays { self.me } else { self.best_successor(&next, txn.zxid) };
         let zxid = txn.zxid;
         for learner in self.learners(|peer| peer.is_in_broadcast()) {
             let follower = self.peers.get(&learner).is_some_and(|peer| peer.is_follower());
             let txn = txn.clone();
             self.send_packet(
                 learner,
-                match follower {
-                    true => FromLeader::CommitAndActivate { zxid, designated_leader },
-                    false => FromLeader::InformAndActivate { txn, designated_leader },
+                if follower {
+                    FromLeader::CommitAndActivate { zxid, designated_leader }
+                } else {
+                    FromLeader::InformAndActivate { txn, designated_leader }
                 },
             );
         }

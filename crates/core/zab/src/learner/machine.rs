@@ -321,9 +321,10 @@ impl Learner {
         if serves {
             leader.interval_ended(interval_ms);
         }
-        match leader.is_silent() {
-            true => self.end(Ended::HeartbeatTimeout),
-            false => self.send_packet(FromLearner::Heartbeat),
+        if leader.is_silent() {
+            self.end(Ended::HeartbeatTimeout)
+        } else {
+            self.send_packet(FromLearner::Heartbeat)
         }
     }
 

@@ -410,9 +410,10 @@ impl Member {
         let leader = vote.leader;
         let Recovered { position, integrity, .. } = self.recovered;
         let is_below_floor = matches!(self.participation, Some(Participation::Supports(_, best)) if vote.history_end < best);
-        let kind = match state == ServerState::Observing || is_below_floor {
-            true => Kind::Observer,
-            false => Kind::Follower,
+        let kind = if state == ServerState::Observing || is_below_floor {
+            Kind::Observer
+        } else {
+            Kind::Follower
         };
         self.is_repairing = kind == Kind::Observer && !self.is_trusted();
         let version = self.config.version().unwrap_or(0);
@@ -576,9 +577,10 @@ impl Member {
             },
         };
         if !established {
-            let attempt = match now_ms - self.role_began_ms >= self.settings.limits.init_ms() {
-                true => election::Input::AttemptTimedOut { leader },
-                false => election::Input::AttemptFailed { leader },
+            let attempt = if now_ms - self.role_began_ms >= self.settings.limits.init_ms() {
+                election::Input::AttemptTimedOut { leader }
+            } else {
+                election::Input::AttemptFailed { leader }
             };
             self.election.handle(now_ms, attempt);
         }

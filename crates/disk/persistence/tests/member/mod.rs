@@ -143,9 +143,10 @@ fn a_member_that_ran_standalone_or_has_no_state_file_keeps_a_copy() {
     for ran_standalone in [false, true] {
         let (vfs, disk) = ten_writes();
         disk.close(Zxid::ZERO);
-        match ran_standalone {
-            true => drop(files(&vfs).open_standalone().unwrap()),
-            false => vfs.remove("/data/version-2/oxkeeper.state".as_ref()).unwrap(),
+        if ran_standalone {
+            drop(files(&vfs).open_standalone().unwrap())
+        } else {
+            vfs.remove("/data/version-2/oxkeeper.state".as_ref()).unwrap()
         }
         let whole = vfs.read(LOG).unwrap();
         start(&vfs).0.execute(cut(5)).unwrap();
@@ -220,9 +221,12 @@ fn a_server_without_others_refuses_until_the_loss_is_accepted() {
         let mut bytes = vfs.read(LOG).unwrap();
         bytes[300] ^= 1;
         vfs.put(LOG, &bytes);
-        let open = || match is_member {
-            true => files.open_member(MemberOptions { is_only_voter: true, ..Default::default() }),
-            false => files.open_standalone(),
+        let open = || {
+            if is_member {
+                files.open_member(MemberOptions { is_only_voter: true, ..Default::default() })
+            } else {
+                files.open_standalone()
+            }
         };
         assert!(open().is_err());
         let accepted = files.accept_data_loss(is_member).unwrap().unwrap();

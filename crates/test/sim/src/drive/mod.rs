@@ -78,11 +78,12 @@ impl Drive {
         };
         let mut drive = Drive::empty(dirs, log, knobs.autocreate);
         drive.options.needs_all_voters = knobs.needs_all_voters;
-        match knobs.autocreate {
+        if knobs.autocreate {
             // It is indistinguishable from a server that has lost its disk.
-            true => drive.record = Record::lost(),
+            drive.record = Record::lost()
+        } else {
             // Without this file a server without data has lost it.
-            false => drive.vfs.put(drive.files.dirs.data_log_dir.join("initialize"), b""),
+            drive.vfs.put(drive.files.dirs.data_log_dir.join("initialize"), b"")
         }
         drive
     }

@@ -51,10 +51,7 @@ impl Drive {
         self.stop_soon(rng);
         // The result is discarded, whether the start completes or not.
         let _ = self.open();
-        match rng.chance(500) {
-            true => self.kill(rng),
-            false => self.lose_power(rng),
-        }
+        if rng.chance(500) { self.kill(rng) } else { self.lose_power(rng) }
     }
 
     fn open(&self) -> Result<Opened, OpenError> {
@@ -76,18 +73,12 @@ impl Drive {
 
 impl From<storage::Error> for Refused {
     fn from(error: storage::Error) -> Self {
-        match error.is_disk_full() {
-            true => Refused::Full,
-            false => Refused::Broken(error.to_string()),
-        }
+        if error.is_disk_full() { Refused::Full } else { Refused::Broken(error.to_string()) }
     }
 }
 
 impl From<OpenError> for Refused {
     fn from(error: OpenError) -> Self {
-        match error.is_disk_full() {
-            true => Refused::Full,
-            false => Refused::Broken(error.to_string()),
-        }
+        if error.is_disk_full() { Refused::Full } else { Refused::Broken(error.to_string()) }
     }
 }

@@ -102,15 +102,14 @@ impl World {
         } else {
             let only_reads = self.clients[client].only_reads;
             let value = format!("{client}:{}", self.history.calls.len());
-            match self.knobs.acls && self.rng.chance(300) {
-                true => ClientRequest::with_acls(&mut self.rng, &value, only_reads),
-                false if self.knobs.fills_memory && !only_reads && self.rng.chance(400) => {
-                    ClientRequest::filling_memory(&mut self.rng, &value)
-                }
-                false if self.knobs.clickhouse && !only_reads && self.rng.chance(300) => {
-                    ClientRequest::of_clickhouse(&mut self.rng, &value)
-                }
-                false => ClientRequest::draw(&mut self.rng, &value, only_reads),
+            if self.knobs.acls && self.rng.chance(300) {
+                ClientRequest::with_acls(&mut self.rng, &value, only_reads)
+            } else if self.knobs.fills_memory && !only_reads && self.rng.chance(400) {
+                ClientRequest::filling_memory(&mut self.rng, &value)
+            } else if self.knobs.clickhouse && !only_reads && self.rng.chance(300) {
+                ClientRequest::of_clickhouse(&mut self.rng, &value)
+            } else {
+                ClientRequest::draw(&mut self.rng, &value, only_reads)
             }
         };
         self.ask(client, xid, request_spec);
@@ -153,9 +152,10 @@ impl World {
             && let Some((length, behind)) = rest.split_first_chunk::<4>()
         {
             let (frame, next) = behind.split_at(u32::from_be_bytes(*length) as usize);
-            match self.clients[client].is_up {
-                false => self.on_connect_response(client, frame),
-                true => self.on_reply(client, conn, frame),
+            if self.clients[client].is_up {
+                self.on_reply(client, conn, frame)
+            } else {
+                self.on_connect_response(client, frame)
             }
             rest = next;
         }

@@ -24,10 +24,11 @@ impl World {
         // own.
         not_intact
             .extend(self.machines.values().filter(|m| m.disk.record.is_id_lost()).map(|m| m.id));
-        let is_spare = match self.knobs.reconfig {
+        let is_spare = if self.knobs.reconfig {
             // The next list may need any of them.
-            true => not_intact.is_empty() && self.machines.values().all(Machine::is_serving),
-            false => self.quorums.is_quorum(|server| server != id && !not_intact.contains(&server)),
+            not_intact.is_empty() && self.machines.values().all(Machine::is_serving)
+        } else {
+            self.quorums.is_quorum(|server| server != id && !not_intact.contains(&server))
         };
         is_spare && self.can_do_without(id) && !not_intact.contains(&id)
     }
@@ -154,9 +155,10 @@ impl World {
     /// A server has read its tree from files. A wrong one may have been in them, or in a snapshot
     /// that a leader has sent before the divergence could be detected.
     pub(super) fn tree_loaded(&mut self, id: ServerId) {
-        match self.machines[&id].has_diverged() {
-            true => _ = self.diverged.insert(id),
-            false => _ = self.diverged.remove(&id),
+        if self.machines[&id].has_diverged() {
+            self.diverged.insert(id);
+        } else {
+            self.diverged.remove(&id);
         }
     }
 }

@@ -118,9 +118,10 @@ impl World {
             snap_count: knobs.snap_count,
             snap_size_bytes: None,
             close_session_txn: knobs.close_session_txn,
-            local_sessions: match knobs.local_sessions {
-                true => LocalSessions::Upgrading,
-                false => LocalSessions::Off,
+            local_sessions: if knobs.local_sessions {
+                LocalSessions::Upgrading
+            } else {
+                LocalSessions::Off
             },
             dialect: if knobs.clickhouse { Dialect::ClickHouse } else { Dialect::ZooKeeper },
             reconfig: self.knobs.reconfig.then_some(RULES),
@@ -165,9 +166,10 @@ impl World {
 
     /// Configurations that share only a Java-like server could each assign an id.
     fn new_ensemble_id(&self, id: ServerId) -> u64 {
-        match self.knobs.java_like && self.knobs.reconfig {
-            true => 0,
-            false => (self.scheduled << 8) | id.0 as u64,
+        if self.knobs.java_like && self.knobs.reconfig {
+            0
+        } else {
+            (self.scheduled << 8) | id.0 as u64
         }
     }
 

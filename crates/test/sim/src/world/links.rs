@@ -342,9 +342,12 @@ impl World {
             attempt < ATTEMPTS_MAX && i64::from(attempt) * ATTEMPT_PAUSE_MS < init_ms / 4;
         let asks_followers = self.knobs.observer_masters && observes && is_early;
         let server = |id: &ServerId| self.machines[id].server.as_ref();
-        let accepts = |id: &ServerId| match asks_followers {
-            true => server(id).is_some_and(|server| server.is_observer_master),
-            false => *id == leader && server(id).is_some_and(|server| server.is_listening),
+        let accepts = |id: &ServerId| {
+            if asks_followers {
+                server(id).is_some_and(|server| server.is_observer_master)
+            } else {
+                *id == leader && server(id).is_some_and(|server| server.is_listening)
+            }
         };
         let can_reach = |id: &ServerId| self.network.linked(from, *id);
         let those: Vec<ServerId> =

@@ -126,10 +126,8 @@ impl World {
         // An attempt of full length that fails, and some elections. Busy clients that use up short
         // counters go on causing others.
         let attempt_ms = 5_000 + 15 * self.knobs.tick_ms;
-        let timeout_ms = match self.uses_up_counters() {
-            true => 25_000 + 60 * self.knobs.tick_ms,
-            false => attempt_ms,
-        };
+        let timeout_ms =
+            if self.uses_up_counters() { 25_000 + 60 * self.knobs.tick_ms } else { attempt_ms };
         let before = self.invariants.committed.len();
         let until_ms = self.now_ms + timeout_ms;
         self.clients_are_idle = false;
