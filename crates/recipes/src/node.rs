@@ -1,13 +1,10 @@
 //! Paths and child lists.
 
 use oxkeeper_client::{Client, Error, ErrorCode, Watcher};
+pub(crate) use proto::path::{join, parent_node as parent};
 
 use crate::error::Tolerate;
 use crate::retry::retry;
-
-pub(crate) fn join(parent: &str, name: &str) -> String {
-    format!("{}/{name}", parent.trim_end_matches('/'))
-}
 
 /// Joins a name from the caller, which must be a single valid path component.
 pub(crate) fn checked_join(parent: &str, name: &str, what: &str) -> Result<String, crate::Error> {
@@ -22,16 +19,7 @@ pub(crate) fn checked_join(parent: &str, name: &str, what: &str) -> Result<Strin
 }
 
 pub(crate) fn name(path: &str) -> &str {
-    path.rsplit_once('/').map_or(path, |(_, name)| name)
-}
-
-/// `None` for the root.
-pub(crate) fn parent(path: &str) -> Option<&str> {
-    match path.rsplit_once('/')? {
-        ("", "") => None,
-        ("", _) => Some("/"),
-        (parent, _) => Some(parent),
-    }
+    proto::path::name(path).unwrap_or(path)
 }
 
 /// The children of a node; none if the node is missing.

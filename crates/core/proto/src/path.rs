@@ -39,6 +39,33 @@ pub fn parent(path: &str) -> Option<&str> {
     last_slash(path.as_bytes()).map(|slash| &path[..slash])
 }
 
+/// The node above `path`, named as a client would: the parent of `/a` is `/`. `None` for the root.
+pub fn parent_node(path: &str) -> Option<&str> {
+    if path == "/" {
+        return None;
+    }
+    let parent = parent(path)?;
+    Some(if parent.is_empty() { "/" } else { parent })
+}
+
+/// The path of the child `name` of `parent`.
+pub fn join(parent: &str, name: &str) -> String {
+    format!("{}/{name}", parent.trim_end_matches('/'))
+}
+
+/// Whether `path` is `top` or lies below it.
+#[inline]
+pub fn is_within(path: &str, top: &str) -> bool {
+    path.strip_prefix(top)
+        .is_some_and(|rest| top == "/" || rest.is_empty() || rest.starts_with('/'))
+}
+
+/// The root, the other ancestors of `path`, and `path` itself.
+pub fn path_prefixes(path: &str) -> impl Iterator<Item = &str> {
+    let ancestors = path.bytes().enumerate().filter(|(_, byte)| *byte == b'/');
+    ancestors.map(|(at, _)| &path[..at.max(1)]).chain((path != "/").then_some(path))
+}
+
 /// The last component; `None` when there is no slash.
 pub fn name(path: &str) -> Option<&str> {
     last_slash(path.as_bytes()).map(|slash| &path[slash + 1..])

@@ -1,8 +1,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use peer::changes::{Change, is_within};
+use peer::changes::Change;
 use proto::Zxid;
+use proto::path::is_within;
 
 use crate::history::{READ_BYTES, Source};
 use crate::logged_changes::{Batch, LoggedChanges};

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 
-use peer::changes::{Change, ChangeKind, Nodes, Restriction, is_public, is_within, path_prefixes};
+use peer::changes::{Change, ChangeKind, Nodes, Restriction, is_public};
+use proto::path::{is_within, path_prefixes};
 use proto::{AclList, CreateKind, EphemeralType, SessionId, Zxid};
 use storage::NamedFile;
 

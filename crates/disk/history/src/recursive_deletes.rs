@@ -7,7 +7,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use peer::changes::{Change, ChangeKind, DeleteCause, path_prefixes};
+use peer::changes::{Change, ChangeKind, DeleteCause};
+use proto::path::path_prefixes;
 use proto::{SessionId, TxnHeader, Zxid};
 
 /// Deletes that are further apart do not belong together.

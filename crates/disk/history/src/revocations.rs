@@ -10,8 +10,8 @@ use std::ops::RangeBounds;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use peer::changes::is_within;
 use proto::jute::Reader;
+use proto::path::is_within;
 use proto::{Acl, AclList, OpCode, Txn, TxnHeader, TxnRecord, Zxid};
 
 use crate::log_cursor::buffer_bytes;

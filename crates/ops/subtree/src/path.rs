@@ -2,16 +2,7 @@
 
 use std::cmp::Ordering;
 
-/// The path of a child.
-pub fn join(parent: &str, name: &str) -> String {
-    format!("{}/{name}", parent.trim_end_matches('/'))
-}
-
-/// `None` for the root.
-pub fn parent(path: &str) -> Option<&str> {
-    let parent = proto::path::parent(path).filter(|_| path != "/")?;
-    Some(if parent.is_empty() { "/" } else { parent })
-}
+pub use proto::path::{join, parent_node as parent};
 
 /// The last component, which is empty for the root.
 pub fn name(path: &str) -> &str {
@@ -25,11 +16,12 @@ pub fn child_prefix(path: &str) -> String {
 
 /// The path as seen from `root`: empty for the root itself, and `None` outside of it.
 pub fn relative<'a>(path: &'a str, root: &str) -> Option<&'a str> {
-    let rest = path.trim_end_matches('/').strip_prefix(root.trim_end_matches('/'))?;
-    (rest.is_empty() || rest.starts_with('/')).then_some(rest)
+    let path = path.trim_end_matches('/');
+    let root = root.trim_end_matches('/');
+    proto::path::is_within(path, root).then(|| &path[root.len()..])
 }
 
-/// Whether `path` is `root` or below it.
+/// Whether `path` is `root` or below it. Trailing slashes do not count.
 pub fn is_within(path: &str, root: &str) -> bool {
     relative(path, root).is_some()
 }

@@ -6,8 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use peer::changes::{self, Change, ChangeKind, MissedEvents, path_prefixes};
+use peer::changes::{self, Change, ChangeKind, MissedEvents};
 use proto::jute::Reader;
+use proto::path::path_prefixes;
 use proto::{AclList, Id, ReplyHeader, SetWatches, TxnRecord, WatcherEvent, perms, xid};
 use tree::DataTree;
 

@@ -4,10 +4,10 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use proto::Id;
+use proto::path::is_within;
 use rbac::ReadAccess;
 
 use super::AccessControl;
-use crate::changes::is_within;
 
 /// The cache of one connection.
 #[derive(Debug, Default)]

@@ -11,9 +11,10 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
+use proto::path::{parent_node, path_prefixes};
 use proto::{
     AclList, CreateKind, Data, Id, OpCode, SessionId, StatPersisted, Txn, TxnHeader, TxnRecord,
-    Writer, path, perms,
+    Writer, perms,
 };
 use tree::{DataTree, NodeId, NodeRef};
 
@@ -205,22 +206,6 @@ pub fn is_public(acl: &AclList) -> bool {
         || matches!(acl.entries(), [only] if only.perms & perms::READ != 0 && only.id.is_anyone())
 }
 
-/// Whether `path` is `top` or lies below it.
-pub fn is_within(path: &str, top: &str) -> bool {
-    path.strip_prefix(top)
-        .is_some_and(|rest| top == "/" || rest.is_empty() || rest.starts_with('/'))
-}
-
-/// The root, the other ancestors of `path`, and `path` itself.
-pub fn path_prefixes(path: &str) -> impl Iterator<Item = &str> {
-    let ancestors = path.bytes().enumerate().filter(|(_, byte)| *byte == b'/');
-    ancestors.map(|(at, _)| &path[..at.max(1)]).chain((path != "/").then_some(path))
-}
-
-fn parent_of(path: &str) -> &str {
-    path::parent(path).filter(|parent| !parent.is_empty()).unwrap_or("/")
-}
-
 /// The nodes from the root to `path`, as far as they exist, each with the length of its path.
 fn lineage<'a>(tree: &'a DataTree, path: &'a str) -> impl Iterator<Item = (usize, NodeRef<'a>)> {
     let names = path.split('/').filter(|name| !name.is_empty());
@@ -289,8 +274,11 @@ impl<N: Nodes> Resolver<'_, N> {
     }
 
     fn push_with_acl(&mut self, kind: ChangeKind, path: &Arc<str>, acl: &AclList) {
-        let mut restrictions =
-            if &**path == "/" { Vec::new() } else { self.restrictions(parent_of(path)) };
+        let mut restrictions = if &**path == "/" {
+            Vec::new()
+        } else {
+            self.restrictions(parent_node(path).unwrap_or("/"))
+        };
         if !is_public(acl) {
             restrictions.push(Restriction { path_len: path.len(), acl: acl.clone() });
         }

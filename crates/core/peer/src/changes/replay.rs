@@ -9,9 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
+use proto::path::{parent_node, path_prefixes};
 use proto::{EventKind, Id, SetWatches, Zxid};
 
-use super::{Change, ChangeKind, parent_of, path_prefixes};
+use super::{Change, ChangeKind};
 use crate::Frame;
 use crate::auth::Rules;
 
@@ -148,7 +149,7 @@ impl<'a> MissedEvents<'a> {
     }
 
     fn children_changed(&mut self, change: &Change) {
-        let parent = parent_of(&change.path);
+        let parent = parent_node(&change.path).unwrap_or("/");
         let child = self.child.get(parent);
         let Some(&watched) = child.or(self.persistent.get(parent)) else { return };
         if self.may_read(change, parent) {

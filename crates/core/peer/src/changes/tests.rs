@@ -1,4 +1,5 @@
 use proptest::prelude::*;
+use proto::path::is_within;
 use proto::{Acl, AddWatchMode, CreateTxn, EphemeralRules, SetWatches, Zxid};
 use tree::{Options, WatcherId, Watches};
 
@@ -51,7 +52,10 @@ impl World {
     fn txn(&self, kind: u8, path: &str, acl: AclList) -> Option<Txn> {
         let node = self.tree.find(path).map(|id| self.tree.node(id));
         match (node, kind) {
-            (None, _) => self.tree.find(parent_of(path)).map(|_| create(path, acl, path == "/e")),
+            (None, _) => self
+                .tree
+                .find(parent_node(path).unwrap_or("/"))
+                .map(|_| create(path, acl, path == "/e")),
             (Some(node), 0) => (node.child_count() == 0).then(|| Txn::Delete { path: path.into() }),
             (Some(_), 1) => Some(set_acl(path, acl)),
             (Some(_), 2) => Some(Txn::CloseSession { paths: None }),

@@ -7,11 +7,10 @@ use std::sync::LazyLock;
 
 use proto::clickhouse::{API_VERSION_NODE, FEATURES_NODE, Feature, Features, PARENT_NODE};
 use proto::jute::Reader;
+use proto::path::is_within;
 use proto::{AclList, CreateKind, CreateTxn, Data, EphemeralRules, OpCode};
 use proto::{SessionId, Txn, TxnHeader, Zxid};
 use tree::{DataTree, Watches};
-
-use crate::changes::is_within;
 
 /// Filtered list and multi read. Keeper stopped counting when it introduced the flags.
 const API_VERSION: &[u8] = b"2";

@@ -1,7 +1,6 @@
 use proto::jute::{Limits, Reader};
+use proto::path::is_within;
 use proto::{OpCode, Request};
-
-use crate::changes::is_within;
 
 /// Which reads are linearizable (`oxkeeper.linearizableReads`).
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

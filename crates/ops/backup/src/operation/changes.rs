@@ -7,7 +7,8 @@ use std::sync::Arc;
 use command_line::{Failure, Moment, Output};
 use history::Position;
 use history::json::{self, Extras};
-use peer::changes::{Change, Nodes, Restriction, is_within, resolve};
+use peer::changes::{Change, Nodes, Restriction, resolve};
+use proto::path::is_within;
 use proto::{SessionId, StatPersisted, Zxid};
 
 use super::restore::as_data_dir;

@@ -2,7 +2,7 @@
 
 use config::Config;
 use peer::auth::Rules;
-use peer::changes::is_within;
+use proto::path::is_within;
 use proto::{AclList, Id, path, perms};
 use rbac::{ANONYMOUS, Alias, Capability, EXPLAIN_PREFIX, Mode, STATUS_NODE, Table};
 use serde_json::{Value, json};

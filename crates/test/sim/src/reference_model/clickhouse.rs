@@ -1,8 +1,8 @@
 //! ClickHouse's writes in the reference model.
 
-use peer::changes::is_within;
 use proto::clickhouse::{Dialect, Operation};
 use proto::jute::{Put, Reader};
+use proto::path::is_within;
 use proto::{CreateRequest, ErrorCode, MultiHeader, OpCode, Request, SubRequest, Txn, perms};
 use tree::Applied;
 

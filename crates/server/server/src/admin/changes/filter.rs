@@ -2,7 +2,8 @@
 
 use history::json::type_of;
 use history::{Account, Error, Position, Revocations};
-use peer::changes::{Change, path_prefixes};
+use peer::changes::Change;
+use proto::path::path_prefixes;
 use proto::{AclList, Id, Zxid, perms};
 
 use super::options::Options;

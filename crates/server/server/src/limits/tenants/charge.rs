@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use peer::ConnId;
-use peer::changes::is_within;
 use proto::clickhouse::Dialect;
+use proto::path::is_within;
 use proto::{AddWatchMode, OpCode, RequestHeader, WatcherKind};
 use tree::Watches;
 
