@@ -44,7 +44,7 @@ impl Backlog {
         self.held.is_some()
     }
 
-    /// Another transaction was written.
+    /// Adds a written transaction of `bytes` to the backlog.
     pub(crate) fn grow(&mut self, bytes: usize) {
         self.bytes = self.bytes.saturating_add(bytes);
     }

@@ -1,3 +1,5 @@
+//! The commands that a member gives its disk, and the disk's reports of what has become durable.
+
 use proto::{ServerId, Zxid};
 
 use crate::Epoch;
@@ -24,7 +26,7 @@ pub enum DiskCommand {
     Append(ProposedTxn),
     /// Truncate the log after this zxid and remove every later snapshot. Zero empties the disk.
     Truncate {
-        /// The last one to keep.
+        /// The last zxid to keep.
         to: Zxid,
     },
     /// Store this view before any later append or `currentEpoch`: acknowledging either may commit
@@ -32,11 +34,11 @@ pub enum DiskCommand {
     PersistView(View),
     /// Atomically replace the history with the received snapshot and the entries appended to it.
     InstallSnapshot {
-        /// What the snapshot holds.
+        /// The last zxid in the snapshot.
         zxid: Zxid,
-        /// What it holds together with the log behind it.
+        /// The last zxid of the log that follows the snapshot.
         upto: Zxid,
-        /// Where it comes from.
+        /// Where the snapshot comes from.
         origin: SnapshotOrigin,
     },
 }
@@ -70,7 +72,7 @@ pub enum Durable {
     },
     /// [`DiskCommand::Truncate`].
     Truncated {
-        /// The last one kept.
+        /// The last zxid that was kept.
         to: Zxid,
     },
     /// [`DiskCommand::InstallSnapshot`].

@@ -1,3 +1,5 @@
+//! The epoch, which numbers the terms of leaders.
+
 use std::fmt;
 
 use proto::Zxid;

@@ -14,7 +14,7 @@ pub(crate) struct HeartbeatTimer {
 }
 
 impl HeartbeatTimer {
-    /// `None` when heartbeats are off.
+    /// Starts the timer; `None` when heartbeats are off.
     pub(crate) fn start(now_ms: i64, timeout_ms: i64) -> Option<Self> {
         let interval_ms = (timeout_ms / BEATS_PER_TIMEOUT).max(1);
         (timeout_ms > 0).then_some(HeartbeatTimer { interval_ms, due_ms: now_ms + interval_ms })
@@ -24,7 +24,7 @@ impl HeartbeatTimer {
         self.due_ms
     }
 
-    /// The interval that has ended, if one has; the next one begins.
+    /// If an interval has ended, begins the next one and returns the interval's length, ms.
     pub(crate) fn expire(&mut self, now_ms: i64) -> Option<i64> {
         (now_ms >= self.due_ms).then(|| {
             self.due_ms = now_ms + self.interval_ms;
@@ -41,7 +41,8 @@ pub(crate) struct FailureDetector {
 }
 
 impl FailureDetector {
-    /// The longer of both timeouts counts; `None` if either side has heartbeats off.
+    /// A detector with the longer of the two servers' timeouts; `None` if either has heartbeats
+    /// off.
     pub(crate) fn negotiate(own_ms: i64, peer_ms: i64) -> Option<Self> {
         let timeout_ms = own_ms.max(peer_ms);
         (own_ms > 0 && peer_ms > 0).then_some(FailureDetector { timeout_ms, silent_ms: 0 })

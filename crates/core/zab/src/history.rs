@@ -1,3 +1,6 @@
+//! What the protocol knows about a server's history: where it ends, what can be replayed from it,
+//! and how two histories are told apart.
+
 use proto::{TxnHeader, Zxid};
 
 use crate::Epoch;
@@ -10,18 +13,18 @@ use crate::election::HistoryEnd;
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Position {
-    /// The epoch it promised (`acceptedEpoch`).
+    /// The epoch that the server has promised (`acceptedEpoch`).
     pub accepted: Epoch,
-    /// The epoch whose history it has (`currentEpoch`).
+    /// The epoch whose history the server has (`currentEpoch`).
     pub current: Epoch,
     /// The end of its history: the last entry of the log, or what the snapshot holds.
     pub last: Zxid,
-    /// What it knows to be committed. A snapshot never holds more.
+    /// The last zxid that the server knows to be committed. A snapshot never holds more.
     pub committed: Zxid,
 }
 
 impl Position {
-    /// What candidates are compared by.
+    /// The end of the history, by which an election compares candidates.
     pub fn history_end(&self) -> HistoryEnd {
         HistoryEnd { peer_epoch: self.current.0.into(), zxid: self.last }
     }
@@ -61,7 +64,7 @@ pub trait History {
 pub struct Fingerprint {
     /// The position.
     pub zxid: Zxid,
-    /// The record there, if it is known.
+    /// The hash of the record at `zxid`, if it is known.
     pub record: Option<RecordHash>,
     /// The zxid and the digest of the newest snapshot, if that has an exact digest.
     pub snapshot: Option<(Zxid, i64)>,

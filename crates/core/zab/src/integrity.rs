@@ -19,30 +19,31 @@ use crate::history::Position;
 /// What a member knows about the completeness of its own files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Integrity {
-    /// It has every promise that it gave and every transaction that it acknowledged.
+    /// The server has every promise that it gave and every transaction that it acknowledged.
     #[default]
     Intact,
-    /// Its files do not show what it has promised: it is new, wiped, copied, restored from a backup,
-    /// or was standalone.
+    /// The server's files do not show what it has promised: it is new, wiped, copied, restored from
+    /// a backup, or was standalone.
     New,
-    /// It was [new](Integrity::New) and met an ensemble, of which it may have been a member.
+    /// The server was [new](Integrity::New) and met an ensemble, of which it may have been a
+    /// member.
     Joining,
-    /// It is empty and `db.autocreate` is off: only an established leader may fill it.
+    /// The server is empty and `db.autocreate` is off: only an established leader may fill it.
     Uninitialized,
-    /// Its history is unreadable, incomplete or wrong.
+    /// The server's history is unreadable, incomplete or wrong.
     Damaged {
-        /// How far it reached, if that is known exactly.
+        /// How far the history reached, if that is known exactly.
         had: Option<HistoryEnd>,
     },
 }
 
 impl Integrity {
-    /// Whether its vote counts without further conditions.
+    /// Whether the server's vote counts without further conditions.
     pub fn may_vote(self) -> bool {
         matches!(self, Integrity::Intact | Integrity::New)
     }
 
-    /// Whether what is on its disk may be continued instead of replaced.
+    /// Whether the history on the server's disk may be continued instead of replaced.
     pub fn has_usable_history(self) -> bool {
         matches!(self, Integrity::Intact | Integrity::New | Integrity::Joining)
     }
@@ -54,14 +55,14 @@ impl Integrity {
 /// confirmed. So every later leader finds it, and an ensemble never confirms two.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EnsembleId {
-    /// Never 0.
+    /// The random number, which is never 0.
     pub value: u64,
     /// Whether a leader was established with it.
     pub is_confirmed: bool,
 }
 
 impl EnsembleId {
-    /// The value, if it is binding.
+    /// The value of a confirmed id. An unconfirmed id may still be replaced, so it gives `None`.
     pub fn confirmed(id: Option<Self>) -> Option<u64> {
         id.filter(|id| id.is_confirmed).map(|id| id.value)
     }
@@ -86,9 +87,9 @@ pub enum Cause {
         "its data is of ensemble {own:016x}, but a quorum of servers is ensemble {others:016x}"
     )]
     OtherEnsemble {
-        /// The id here.
+        /// This server's ensemble id.
         own: u64,
-        /// Theirs.
+        /// The quorum's ensemble id.
         others: u64,
     },
     /// This server has an id that the [`crate::Recovery`] with this epoch has replaced.
@@ -123,9 +124,11 @@ pub const UNKNOWN_SOURCE: ServerId = ServerId(i64::MAX);
 /// Who has confirmed a tree that came by snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Confirmation {
-    /// A quorum that did not get it from each other. The files that it has replaced can go.
+    /// A quorum has the same tree without having copied it from each other, so the replaced files
+    /// can be deleted.
     Witnesses,
-    /// Every voter has it, but too many by copy. Only the replaced files could still show an error.
+    /// Every voter has the same tree, but too many have copied it. Only the replaced files could
+    /// still show an error.
     Copies,
 }
 
@@ -135,9 +138,9 @@ pub struct Recovered {
     /// Its epochs and history. Without [usable history](Integrity::has_usable_history) only the
     /// promise means something.
     pub position: Position,
-    /// Whether they can be relied on.
+    /// Whether the epochs and the history can be relied on.
     pub integrity: Integrity,
-    /// The ensemble that they belong to.
+    /// The ensemble that the history belongs to.
     pub ensemble: Option<EnsembleId>,
     /// The leader whose snapshot its tree comes from, until other servers have confirmed that tree.
     pub copy_of: Option<ServerId>,

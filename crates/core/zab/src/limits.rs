@@ -1,12 +1,14 @@
+//! The settings that bound replication: timeouts, concurrent synchronizations and backlogs.
+
 /// The timeouts and concurrency limits of replication.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// The unit of the others (`tickTime`), ms.
+    /// The length of a tick (`tickTime`), ms.
     pub tick_ms: i64,
     /// How long agreeing on an epoch and each step of synchronization may take (`initLimit`),
     /// ticks.
     pub init_ticks: i64,
-    /// How long a peer may be silent afterwards (`syncLimit`), ticks.
+    /// How long a peer may be silent once it is synchronized (`syncLimit`), ticks.
     pub sync_ticks: i64,
     /// How long a leader without a quorum waits for a voter that looks again
     /// (`zookeeper.leader.maxTimeToWaitForEpoch`), ms; `None` waits until `init_ticks`.
@@ -43,7 +45,7 @@ impl Limits {
         self.sync_ticks.saturating_mul(self.tick_ms)
     }
 
-    /// How many observers may be synchronized at once in this way.
+    /// How many observers may be synchronized at once, by snapshot or by DIFF.
     pub fn syncs_max(&self, by_snapshot: bool) -> usize {
         if by_snapshot { self.snap_syncs_max } else { self.diff_syncs_max }
     }

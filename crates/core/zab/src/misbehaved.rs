@@ -1,3 +1,5 @@
+//! The ways in which another server can violate the protocol. Each is an error, never a panic.
+
 use proto::{ServerId, Zxid};
 use thiserror::Error;
 
@@ -21,7 +23,7 @@ pub enum PeerMisbehaved {
     /// A proposal that leaves a hole, or comes twice.
     #[error("proposal {got} does not follow {last}")]
     ProposalOutOfOrder {
-        /// The last one before.
+        /// The zxid of the previous proposal.
         last: Zxid,
         /// The zxid received.
         got: Zxid,
@@ -64,9 +66,9 @@ pub enum PeerMisbehaved {
          lasts, the data here is from another ensemble, or the others have lost theirs"
     )]
     EpochTooLow {
-        /// The leader's.
+        /// The leader's value.
         proposed: Epoch,
-        /// The one promised.
+        /// The epoch that this server has promised.
         accepted: Epoch,
     },
     /// Leader and learner have data of different ensembles.
@@ -77,7 +79,7 @@ pub enum PeerMisbehaved {
     OtherEnsemble {
         /// The peer's ensemble id.
         theirs: u64,
-        /// The one here.
+        /// This server's ensemble id.
         ours: u64,
     },
     /// A learner that speaks a protocol from before 3.4.
@@ -86,9 +88,9 @@ pub enum PeerMisbehaved {
     /// A learner with a newer configuration than the leader's.
     #[error("its configuration has version {theirs:x}, newer than the leader's {ours:x}")]
     NewerConfig {
-        /// The learner's.
+        /// The version of the learner's configuration.
         theirs: i64,
-        /// The leader's.
+        /// The leader's value.
         ours: i64,
     },
     /// A server list whose quorums this server cannot know, so it must not acknowledge it.

@@ -46,7 +46,7 @@ struct Observer {
     /// `None` until the observer has identified itself.
     server: Option<ServerId>,
     extension: Option<Extension>,
-    /// Whether it has said that its history cannot be continued.
+    /// Whether the observer has said that its history cannot be continued.
     needs_snapshot: bool,
     backlog: Backlog,
 }
@@ -57,18 +57,19 @@ enum Stage {
     New,
     /// LEADERINFO was sent.
     SentLeaderInfo,
-    /// It has received more of this epoch elsewhere than this server has so far.
+    /// The observer has received more of this epoch elsewhere than this server has so far.
     Ahead { last: Zxid },
     /// Everything up to NEWLEADER was sent.
     Synchronizing { by_snapshot: bool },
-    /// It has acknowledged NEWLEADER, and gets its backlog.
+    /// The observer has acknowledged NEWLEADER, and gets its backlog.
     Synchronized,
     /// UPTODATE was sent.
     Serving,
 }
 
 impl ObserverMaster {
-    /// For a server that begins to follow; no observer connects before [`ObserverMaster::open`].
+    /// Creates the observer master of a server that begins to follow; no observer connects before
+    /// [`ObserverMaster::open`].
     pub fn new(me: ServerId, limits: Limits, config: ConfigText) -> Self {
         ObserverMaster {
             me,
@@ -91,7 +92,7 @@ impl ObserverMaster {
         self.next_ping_ms = Some(now_ms + self.limits.tick_ms / 2);
     }
 
-    /// The leader proposes this.
+    /// Keeps a proposal of the leader, which observers get once it is committed.
     pub fn propose(&mut self, txn: ProposedTxn) {
         self.proposed.push_back(txn);
     }
@@ -110,11 +111,15 @@ impl ObserverMaster {
         while let Some(txn) = self.proposed.pop_front_if(|txn| txn.zxid <= upto) {
             let activates = designated_leader.filter(|_| txn.zxid == upto);
             // The log does not record the designated leader.
-            let joining = activates.map_or(Vec::new(), |_| self.those(Observer::is_joining));
+            let joining = if activates.is_some() {
+                self.observers_where(Observer::is_joining)
+            } else {
+                Vec::new()
+            };
             joining.iter().for_each(|observer| self.release(*observer));
             self.inform(&txn, activates);
             self.committed = txn.zxid;
-            // Only now do they have all that is committed.
+            // Only now do the joining observers have all that is committed.
             joining.iter().for_each(|observer| self.catch_up(*observer));
             self.grow_backlogs(txn.record.len());
         }
@@ -134,7 +139,9 @@ impl ObserverMaster {
         let enforces = |observer: &Observer| {
             observer.extension.is_some_and(|extension| extension.has_access_control)
         };
-        for observer in self.those(|observer| observer.server.is_some() && !enforces(observer)) {
+        for observer in
+            self.observers_where(|observer| observer.server.is_some() && !enforces(observer))
+        {
             self.close(observer, Closed::NoAccessControl);
         }
     }
@@ -198,14 +205,16 @@ impl ObserverMaster {
         self.next_ping_ms
     }
 
-    /// Time has passed.
+    /// Pings the observers if that is due.
     pub fn timeout(&mut self, now_ms: i64) {
         if self.next_ping_ms.is_none_or(|at_ms| now_ms < at_ms) {
             return;
         }
         self.next_ping_ms = Some(now_ms + (self.limits.tick_ms / 2).max(1));
         let zxid = self.committed;
-        for observer in self.those(|known| known.is_joining() || known.stage == Stage::Serving) {
+        for observer in
+            self.observers_where(|known| known.is_joining() || known.stage == Stage::Serving)
+        {
             self.send_packet(observer, FromLeader::Ping { zxid });
         }
     }
@@ -247,7 +256,7 @@ impl ObserverMaster {
                 self.observers.entry(observer).and_modify(|known| known.needs_snapshot = true);
             }
             (Stage::SentLeaderInfo, FromLearner::AckEpoch { last_zxid, .. }) => {
-                // -1 stands for nothing at all.
+                // An observer without a history reports -1.
                 self.synchronize(observer, last_zxid.max(Zxid::ZERO), history);
             }
             (Stage::Synchronizing { .. }, FromLearner::Ack { zxid })
@@ -288,7 +297,7 @@ impl ObserverMaster {
         if server == self.me {
             return Err(PeerMisbehaved::SameId(server));
         }
-        for old in self.those(|other| other.server == Some(server)) {
+        for old in self.observers_where(|other| other.server == Some(server)) {
             self.close(old, Closed::Replaced);
         }
         if let Some(known) = self.observers.get_mut(&observer) {
@@ -338,7 +347,8 @@ impl ObserverMaster {
 
     fn is_busy_with_syncs(&self, by_snapshot: bool) -> bool {
         let alike = Stage::Synchronizing { by_snapshot };
-        self.those(|other| other.stage == alike).len() >= self.limits.syncs_max(by_snapshot)
+        self.observers_where(|other| other.stage == alike).len()
+            >= self.limits.syncs_max(by_snapshot)
     }
 
     fn grow_backlogs(&mut self, bytes: usize) {
@@ -370,7 +380,7 @@ impl ObserverMaster {
     }
 
     fn inform(&mut self, txn: &ProposedTxn, designated_leader: Option<ServerId>) {
-        for observer in self.those(Observer::is_in_broadcast) {
+        for observer in self.observers_where(Observer::is_in_broadcast) {
             let txn = txn.clone();
             self.send_packet(
                 observer,
@@ -384,7 +394,7 @@ impl ObserverMaster {
         }
     }
 
-    fn those(&self, wanted: impl Fn(&Observer) -> bool) -> Vec<LearnerId> {
+    fn observers_where(&self, wanted: impl Fn(&Observer) -> bool) -> Vec<LearnerId> {
         let wanted = self.observers.iter().filter(|(_, observer)| wanted(observer));
         wanted.map(|(learner, _)| *learner).collect()
     }

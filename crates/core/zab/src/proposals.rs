@@ -1,3 +1,5 @@
+//! Broadcast for a standalone server: a quorum of one that still waits for its disk.
+
 use proto::{ServerId, Zxid};
 
 /// The leader's side of broadcast: assigns zxids and tracks the commit point.

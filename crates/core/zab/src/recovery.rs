@@ -13,7 +13,7 @@ use proto::{ServerId, Zxid};
 use crate::Epoch;
 use crate::integrity::{EnsembleId, Integrity};
 
-/// More elections than the lost servers can have held unseen.
+/// How many epochs a recovery skips: more than the lost servers can have begun unseen.
 const MARGIN_EPOCHS: u32 = 1 << 16;
 /// Servers that are recovered from the same epoch without knowing of each other start this far apart.
 const SLOT_EPOCHS: u32 = 1 << 11;
@@ -41,7 +41,7 @@ impl Recovery {
         (epoch < Epoch::MAX).then_some(Recovery { origin: origin(ensemble), epoch })
     }
 
-    /// The same, with at least this epoch, which must be below [`Epoch::MAX`].
+    /// Raises the recovery's epoch to at least `epoch`, which must be below [`Epoch::MAX`].
     pub fn not_before(self, epoch: Epoch) -> Self {
         Recovery { epoch: self.epoch.max(epoch), ..self }
     }

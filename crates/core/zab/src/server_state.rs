@@ -1,3 +1,5 @@
+//! The four states of a server, with their numbers on the election port.
+
 /// The state that a server reports to others (`QuorumPeer.ServerState`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ServerState {

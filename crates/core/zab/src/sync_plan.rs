@@ -1,3 +1,5 @@
+//! Chooses how a learner gets the leader's history: by DIFF, TRUNC or SNAP.
+
 use proto::Zxid;
 
 use crate::history::History;
@@ -10,11 +12,11 @@ const EXTRA_REPLAY_MAX_BYTES: u64 = 64 << 20;
 /// When a learner gets a snapshot although its history could be continued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SnapshotUse {
-    /// In any case.
+    /// The learner always gets a snapshot.
     Always,
-    /// If that is cheaper, as in Java.
+    /// If a snapshot is cheaper than the log, as in Java.
     IfCheaper,
-    /// Only if that is much cheaper, because no quorum has checked this server's tree.
+    /// Only if a snapshot is much cheaper, because no quorum has checked this server's tree.
     IfMuchCheaper,
     /// Only if the log cannot be read.
     LastResort,
@@ -31,19 +33,19 @@ pub(crate) fn may_have_standalone_past(last: Zxid, extension: Option<Extension>)
 /// How a learner gets the leader's history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SyncPlan {
-    /// Its history is a prefix of the leader's: the missing entries follow.
+    /// The learner's history is a prefix of the leader's: the missing entries follow.
     Diff {
-        /// Where it ends.
+        /// Where the learner's history ends.
         after: Zxid,
     },
-    /// It ends with entries that the leader does not have.
+    /// The learner's history ends with entries that the leader does not have.
     Trunc {
-        /// The last one to keep.
+        /// The last zxid to keep.
         to: Zxid,
     },
     /// Start over from a snapshot.
     Snap {
-        /// What the snapshot holds.
+        /// The last zxid in the snapshot.
         zxid: Zxid,
     },
 }
@@ -80,7 +82,7 @@ impl SyncPlan {
         }
     }
 
-    /// What a learner is sent for it, up to `end`.
+    /// What a learner is sent under this plan, up to `end`.
     pub fn items(&self, end: Zxid) -> impl Iterator<Item = Item> + use<> {
         let begin = match *self {
             SyncPlan::Diff { .. } => Item::Packet(FromLeader::Diff { zxid: end }),

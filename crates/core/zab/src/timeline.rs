@@ -1,3 +1,5 @@
+//! An index of the log in memory, so that a leader plans a synchronization without reading files.
+
 use std::collections::VecDeque;
 
 use proto::Zxid;
@@ -12,8 +14,8 @@ const HASHES_MAX: usize = 1 << 17;
 pub struct ReplayLimits {
     /// This many entries are always replayed, as Java keeps them in memory (`commitLogCount`).
     pub always: u64,
-    /// More, as long as they take less than this many thousandths of the snapshot's size
-    /// (`zookeeper.snapshotSizeFactor`); `None` for no more.
+    /// Further entries are replayed as long as they take less than this many thousandths of the
+    /// snapshot's size (`zookeeper.snapshotSizeFactor`); `None` for no more.
     pub permille: Option<u64>,
 }
 
@@ -40,7 +42,7 @@ pub struct Timeline {
     snapshot_bytes: u64,
     /// The zxid and the digest of the newest snapshot whose digest is known.
     snapshot_digest: Option<(Zxid, i64)>,
-    /// Those of the latest entries of `runs`, the newest first.
+    /// The record hashes of the latest entries of `runs`, the newest first.
     hashes: VecDeque<RecordHash>,
     /// The latest position after which the log could not be read.
     unreadable_after: Option<Zxid>,
@@ -83,7 +85,7 @@ impl Timeline {
         }
     }
 
-    /// The same settings for a history that begins anew with a snapshot.
+    /// A timeline with the same replay limits, for a history that begins anew with a snapshot.
     pub fn restarted(&self, snapshot: Zxid, bytes: u64) -> Self {
         Timeline::new(snapshot, bytes, self.replay_limits)
     }
@@ -122,7 +124,7 @@ impl Timeline {
         self.snapshot_digest = Some((zxid, digest));
     }
 
-    /// The snapshot that is on the disk after newer ones were removed.
+    /// Records which snapshot is left on the disk after newer ones were removed.
     pub fn snapshot_found(&mut self, zxid: Zxid, bytes: u64) {
         self.snapshot = zxid;
         self.snapshot_bytes = bytes;

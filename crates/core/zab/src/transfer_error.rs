@@ -1,3 +1,5 @@
+//! The reasons for which a leader transfer is refused or cancelled.
+
 use thiserror::Error;
 
 /// Why leadership is not transferred. The numbers are sent between servers.

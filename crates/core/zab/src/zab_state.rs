@@ -1,3 +1,5 @@
+//! The phase of the protocol that a server is in, as operators see it.
+
 use std::fmt;
 
 /// How far a server is on the way to serving clients (`QuorumPeer.ZabState`).

@@ -1,3 +1,6 @@
+//! Counts failed attempts to follow each candidate, so that an unreachable one is not elected
+//! forever.
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::ServerId;
@@ -21,7 +24,7 @@ pub(super) struct Candidates {
 struct Failures {
     count: u32,
     last_ms: i64,
-    /// How often it was left out and tried again since there was a leader.
+    /// How often the candidate was left out and tried again since there was a leader.
     returns: u32,
 }
 

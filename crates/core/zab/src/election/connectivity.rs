@@ -29,7 +29,7 @@ impl Connectivity {
         self.heard.remove(&server);
     }
 
-    /// Returns whether that is a change.
+    /// Records whether `server` reaches no quorum. Returns whether that has changed.
     pub(super) fn set_isolated(&mut self, server: ServerId, is_isolated: bool) -> bool {
         if is_isolated { self.isolated.insert(server) } else { self.isolated.remove(&server) }
     }
@@ -42,7 +42,8 @@ impl Connectivity {
         self.heard.clear();
     }
 
-    /// A server that has found a leader does not report the end of its isolation.
+    /// Forgets who is isolated, because a server that has found a leader does not report the end of
+    /// its isolation.
     pub(super) fn established(&mut self) {
         self.isolated.clear();
     }

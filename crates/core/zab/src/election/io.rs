@@ -1,3 +1,5 @@
+//! The settings, inputs and outputs of an election.
+
 use proto::ServerId;
 
 use super::{HistoryEnd, Vote};
@@ -13,7 +15,8 @@ pub struct Settings {
     /// The first backoff before votes are resent (`zookeeper.fastleader.minNotificationInterval`),
     /// ms.
     pub notification_interval_min_ms: i64,
-    /// The longest such backoff (`zookeeper.fastleader.maxNotificationInterval`), ms.
+    /// The longest backoff before votes are resent
+    /// (`zookeeper.fastleader.maxNotificationInterval`), ms.
     pub notification_interval_max_ms: i64,
     /// After how many failed attempts to follow it a candidate is left out. Java has no such limit
     /// and elects an unreachable server indefinitely.
@@ -52,7 +55,7 @@ pub enum Input {
     Support {
         /// The server with that history, possibly this one.
         candidate: ServerId,
-        /// Where it ends.
+        /// Where that server's history ends.
         history_end: HistoryEnd,
     },
     /// This server has led, and stopped hearing from its followers: the next search begins

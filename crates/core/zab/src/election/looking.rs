@@ -1,3 +1,5 @@
+//! The tally of one search for a leader: which vote is best, and when a quorum agrees.
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{ServerId, Zxid};
@@ -12,17 +14,17 @@ pub(super) struct Looking {
     me: ServerId,
     /// What this server would vote for alone.
     own: Vote,
-    /// Whether its vote may count.
+    /// Whether this server's vote may count.
     may_vote: bool,
-    /// It votes for no history below this one.
+    /// This server votes for no history below this one.
     floor: Option<HistoryEnd>,
-    /// What it votes for now.
+    /// This server's present vote.
     pub(super) proposal: Vote,
     /// Candidates that could not be followed lately, fixed for this search.
     excluded: BTreeSet<ServerId>,
     /// The servers notified of the current round, see [`Looking::may_send_round_to`].
     sent_round: BTreeSet<ServerId>,
-    /// Whether it has begun a round because of a vote for a history that it lacks.
+    /// Whether this server has begun a round because of a vote for a history that it lacks.
     has_voided_round: bool,
     /// Votes of this round.
     received: BTreeMap<ServerId, Ballot>,
@@ -80,7 +82,8 @@ impl Looking {
         looking
     }
 
-    /// Its first vote, which has the history end of `candidate`, is for that server.
+    /// Casts this server's first vote for `candidate`, with whose history end the search was
+    /// created.
     pub(super) fn support(&mut self, candidate: ServerId) {
         if self.may_vote {
             self.own.leader = candidate;
@@ -220,7 +223,8 @@ impl Looking {
         ballots.get(&vote.leader).is_some_and(|ballot| ballot.state == ServerState::Leading)
     }
 
-    /// Excluded candidates rank below all others, but above an abstention.
+    /// Whether `vote` beats the present proposal. Excluded candidates rank below all others, but
+    /// above an abstention.
     fn is_better(&self, quorums: &Quorums, vote: &Vote) -> bool {
         if !quorums.may_lead(vote.leader) || Some(vote.history_end) < self.floor {
             return false;

@@ -1,3 +1,5 @@
+//! The election's state machine: it begins searches, answers notifications and runs the timers.
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use proto::ServerId;
@@ -34,8 +36,8 @@ pub struct Election {
     supported: Option<ServerId>,
     /// The servers that were reached, or sent a vote, at least once.
     seen: BTreeSet<ServerId>,
-    /// Those of them that are unreachable now. One that was never seen may be about to start, as in
-    /// an ensemble whose servers start together, and is worth the usual wait.
+    /// The servers in `seen` that are unreachable now. One that was never seen may be about to
+    /// start, as in an ensemble whose servers start together, and is worth the usual wait.
     down: BTreeSet<ServerId>,
     oracle: Oracle,
     outputs: VecDeque<Output>,
@@ -146,8 +148,13 @@ impl Election {
     pub fn poll_timeout(&self) -> Option<i64> {
         match &self.phase {
             Phase::Looking(looking, _) => {
-                let once = [looking.ask_at_ms, looking.final_at_ms, self.isolated_at_ms];
-                Some(once.into_iter().flatten().fold(looking.notify_at_ms, i64::min))
+                let timers = [
+                    Some(looking.notify_at_ms),
+                    looking.ask_at_ms,
+                    looking.final_at_ms,
+                    self.isolated_at_ms,
+                ];
+                timers.into_iter().flatten().min()
             }
             _ => None,
         }
@@ -195,9 +202,14 @@ impl Election {
         self.down.contains(&vote.leader) || looking.get(&vote.leader).is_some_and(looks_again)
     }
 
-    /// The oracle, and whether it has made this server the leader.
-    pub(crate) fn oracle(&self) -> (&Oracle, bool) {
-        (&self.oracle, self.quorums.alone().is_some())
+    /// The oracle of a two-voter ensemble.
+    pub(crate) fn oracle(&self) -> &Oracle {
+        &self.oracle
+    }
+
+    /// Whether the oracle lets this server decide without the other voter.
+    pub(crate) fn decides_alone(&self) -> bool {
+        self.quorums.alone().is_some()
     }
 
     /// The notifications since the last election that are still recent.
@@ -261,8 +273,8 @@ impl Election {
         excluded
     }
 
-    /// Excluding a candidate helps only if enough voters do the same. By the second resend of votes
-    /// they have had time to show it.
+    /// Readmits the excluded candidates that others vote for. Excluding a candidate helps only if
+    /// enough voters do the same. By the second resend of votes they have had time to show it.
     fn readmit_disputed(&mut self) {
         let Phase::Looking(looking, _) = &self.phase else { return };
         if looking.interval_ms > self.settings.notification_interval_min_ms {
@@ -286,7 +298,8 @@ impl Election {
         self.process(now_ms, from, notification);
     }
 
-    /// The ranking of votes may change only between rounds, so such a change begins a new round.
+    /// Notes who is isolated. The ranking of votes may change only between rounds, so a change
+    /// begins a new round.
     fn update_connectivity(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
         self.connectivity.heard(from);
@@ -344,8 +357,8 @@ impl Election {
             }
             Phase::Looking(looking, _) => {
                 let lags = notification.round < looking.round();
-                let must_notify = lags && !looking.may_send_round_to(from);
-                if notification.state == ServerState::Looking && lags && !must_notify {
+                let may_answer = lags && looking.may_send_round_to(from);
+                if notification.state == ServerState::Looking && may_answer {
                     self.answer(from);
                 }
                 self.count(now_ms, from, &notification);
@@ -405,7 +418,7 @@ impl Election {
         self.decide_if_final(now_ms);
     }
 
-    /// Whether this server is enough alone.
+    /// Updates the quorum rule: with the oracle's grant, one of two voters is a quorum.
     fn ask_oracle(&mut self, now_ms: i64) {
         let is_one_of_two = self.quorums.committed().is_one_of_two(self.me);
         let is_alone = is_one_of_two && self.oracle.grants_failover(now_ms);
@@ -478,7 +491,7 @@ impl Election {
         let longest = if looking.may_vote() {
             self.settings.notification_interval_max_ms
         } else {
-            // No voter announces a leader to it, so it has to poll.
+            // No voter announces a leader to a server that abstains, so that server has to poll.
             self.settings.notification_interval_max_ms.min(shortest.saturating_mul(10))
         };
         looking.interval_ms = looking.interval_ms.saturating_mul(2).min(longest);

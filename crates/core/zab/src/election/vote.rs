@@ -1,3 +1,5 @@
+//! Votes, and the order in which they rank.
+
 use proto::{ServerId, Zxid, planted};
 
 use crate::ServerState;

@@ -15,7 +15,7 @@ impl Leader {
         self.identities().any(|identity| identity.server == server && has_access_control(&identity))
     }
 
-    /// Of those that are connected.
+    /// The connected learners that do not enforce users and roles.
     pub(crate) fn servers_without_access_control(&self) -> impl Iterator<Item = ServerId> {
         self.identities()
             .filter(|identity| !has_access_control(identity))

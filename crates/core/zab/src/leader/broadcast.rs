@@ -115,7 +115,8 @@ impl Leader {
         self.try_finish_syncs();
     }
 
-    /// Committed transactions are on a quorum of disks, but the local disk may lag behind.
+    /// Announces new commits at once. They are on a quorum of disks, even if the local disk lags
+    /// behind.
     pub(super) fn apply(&mut self) {
         if self.committed > self.applied {
             self.applied = self.committed;

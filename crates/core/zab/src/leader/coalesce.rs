@@ -14,7 +14,8 @@ pub(super) fn coalesce_acks(packets: Vec<FromLearner>) -> impl Iterator<Item = F
     })
 }
 
-/// The ACKs of NEWLEADER and UPTODATE have the counter 0. The leader waits for them, so they stay.
+/// Whether `next` makes `packet` redundant. The ACKs of NEWLEADER and UPTODATE have the counter 0.
+/// The leader waits for them, so they stay.
 fn supersedes(next: &FromLearner, packet: &FromLearner) -> bool {
     let FromLearner::Ack { zxid: next } = next else {
         return false;

@@ -71,7 +71,8 @@ impl Leader {
         }
     }
 
-    /// Before the transaction is logged and sent. [`membership::change`] admits only readable lists.
+    /// Notes the configuration in `txn`, if any, before the transaction is logged and sent.
+    /// [`membership::change`] admits only readable lists.
     pub(super) fn propose_config(&mut self, now_ms: i64, txn: &ProposedTxn) {
         let Some(dynamic) = &mut self.dynamic else { return };
         let Some(next) = txn.config().and_then(|text| Configuration::read(&text).ok()) else {
@@ -141,7 +142,8 @@ impl Leader {
                 self.activate_config(next);
                 stays
             }
-            // It may have been a candidate only by a configuration that others had heard of.
+            // This server may have been a candidate only by a configuration that others had heard
+            // of.
             None => view.committed().verifier().is_voter(self.me),
         };
         if !stays {

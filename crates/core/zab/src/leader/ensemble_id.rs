@@ -7,13 +7,13 @@ use crate::integrity::EnsembleId;
 use crate::wire::Extension;
 
 impl Leader {
-    /// This server's ensemble, and the id to assign if no server has one; 0 assigns none.
+    /// Sets this server's ensemble id, and the id to assign if no server has one; 0 assigns none.
     pub(crate) fn set_ensemble(&mut self, own: Option<EnsembleId>, new_id: u64) {
         self.ensemble = own;
         self.new_ensemble_id = new_id;
     }
 
-    /// The id that it has announced.
+    /// The ensemble id that this leader has announced.
     pub fn ensemble(&self) -> Option<EnsembleId> {
         self.ensemble
     }

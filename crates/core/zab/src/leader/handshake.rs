@@ -89,8 +89,8 @@ impl Leader {
 
     /// Chooses the epoch once a quorum has reported its accepted epochs (`getEpochToPropose`).
     pub(super) fn try_new_epoch(&mut self, now_ms: i64) {
-        let on_learner_info = |_: &LearnerId, peer: &Peer| peer.stage == Stage::Introduced;
-        if self.phase != Phase::Discovery || !self.is_quorum_with_me(on_learner_info) {
+        let is_introduced = |_: &LearnerId, peer: &Peer| peer.stage == Stage::Introduced;
+        if self.phase != Phase::Discovery || !self.is_quorum_with_me(is_introduced) {
             return;
         }
         let promises = self.peers.values().filter_map(|peer| peer.identity);
@@ -160,7 +160,7 @@ impl Leader {
         history: &dyn History,
     ) {
         let Some(peer) = self.peers.get_mut(&learner) else { return };
-        // -1 stands for nothing at all: everything is missing.
+        // A learner without a history reports -1, and needs everything.
         let known = last.max(Zxid::ZERO);
         // A promise made before to another leader, or a server without history, does not count.
         let counts = current.is_some() && last.0 >= 0;
@@ -188,7 +188,8 @@ impl Leader {
         self.try_agree(now_ms, history);
     }
 
-    /// These voters reach no quorum.
+    /// Sets the voters that reach no quorum. A later history of theirs does not end this
+    /// leadership.
     pub(crate) fn set_isolated(&mut self, voters: impl IntoIterator<Item = ServerId>) {
         self.isolated = voters.into_iter().collect();
     }

@@ -1,3 +1,5 @@
+//! The inputs and outputs of a leader, and the reasons for which it drops a learner or steps down.
+
 use proto::{ServerId, SessionId, Zxid};
 use thiserror::Error;
 
@@ -86,14 +88,14 @@ pub enum Item {
     Packet(FromLeader),
     /// Every entry of the log after `after` up to the last of `ends`, each as PROPOSAL and COMMIT.
     Entries {
-        /// The position before the first.
+        /// The position before the first entry to send.
         after: Zxid,
         /// Entries that have to be among them, in order.
         ends: Vec<Zxid>,
     },
     /// A SNAP packet for `zxid`, then the snapshot itself with its signature.
     Snapshot {
-        /// What it holds, exactly.
+        /// The last zxid in the snapshot, which holds nothing later.
         zxid: Zxid,
     },
 }
@@ -128,7 +130,7 @@ pub enum Output {
     },
     /// Everything up to here is committed: apply it.
     Commit {
-        /// The last one.
+        /// The last committed zxid.
         upto: Zxid,
     },
     /// A configuration is being proposed. It must be persisted before later outputs take effect.
@@ -171,16 +173,16 @@ pub enum Closed {
     /// The learner violated the protocol.
     #[error(transparent)]
     Misbehaved(PeerMisbehaved),
-    /// It did not acknowledge a proposal within syncLimit.
+    /// The learner did not acknowledge a proposal within syncLimit.
     #[error("it did not acknowledge {proposal} within syncLimit")]
     TooSlow {
         /// The proposal.
         proposal: Zxid,
     },
-    /// It is silent, and the oracle lets this server go on without it.
+    /// The learner is silent, and the oracle lets this server go on without it.
     #[error("no packet from it within syncLimit")]
     Timeout,
-    /// Its heartbeats stopped before the epoch was agreed on.
+    /// The learner's heartbeats stopped before the epoch was agreed on.
     #[error("no heartbeat within oxkeeper.heartbeatTimeoutMs")]
     HeartbeatTimeout,
     /// The limit of concurrent observer syncs is reached; the observer will retry.
@@ -223,7 +225,7 @@ pub enum Ended {
     /// The disk here has not written a proposal within syncLimit that others have.
     #[error("its disk is full or slow, and has not written {proposal} within syncLimit")]
     SlowDisk {
-        /// The oldest one.
+        /// The oldest proposal that is not written.
         proposal: Zxid,
     },
     /// A voter has more history: it should lead.

@@ -1,3 +1,5 @@
+//! The state of a leader, and the dispatch of each input to the phase that handles it.
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use proto::{ServerId, Zxid};
@@ -102,7 +104,7 @@ pub(super) enum Phase {
     Agreeing,
     /// Waiting for a quorum to have the history.
     Synchronizing,
-    /// Established.
+    /// The epoch is established, and the leader may propose.
     Broadcasting,
     Ended,
 }
@@ -127,21 +129,23 @@ impl Leader {
         config: ConfigText,
         own: Position,
     ) -> Self {
-        Leader::begin(now_ms, me, limits, (quorums, config), None, own)
+        Leader::begin(now_ms, me, limits, quorums, config, None, own)
     }
 
-    /// The same, with dynamic reconfiguration enabled.
+    /// As [`Leader::new`], with dynamic reconfiguration enabled.
     pub fn dynamic(now_ms: i64, me: ServerId, limits: Limits, view: View, own: Position) -> Self {
-        let known = (view.quorums(), view.last_seen().text().clone());
+        let quorums = view.quorums();
+        let config = view.last_seen().text().clone();
         let dynamic = Dynamic { view, proposed: None, handover: None };
-        Leader::begin(now_ms, me, limits, known, Some(dynamic), own)
+        Leader::begin(now_ms, me, limits, quorums, config, Some(dynamic), own)
     }
 
     fn begin(
         now_ms: i64,
         me: ServerId,
         limits: Limits,
-        (quorums, config): (Quorums, ConfigText),
+        quorums: Quorums,
+        config: ConfigText,
         dynamic: Option<Dynamic>,
         own: Position,
     ) -> Self {
@@ -394,7 +398,7 @@ impl Leader {
     }
 
     pub(super) fn forget(&mut self, learner: LearnerId) {
-        // Its ACKs stay valid until its log is truncated; see `synchronize`.
+        // The learner's ACKs stay valid until its log is truncated; see `synchronize`.
         self.peers.remove(&learner);
     }
 

@@ -33,7 +33,7 @@ impl Leader {
         self.oracle.is_configured() && self.quorums.committed().is_one_of_two(self.me)
     }
 
-    /// The other voter has just gone, and the oracle may not have noticed.
+    /// Whether the other voter has gone so recently that the oracle may not have noticed.
     pub(super) fn waits_for_oracle(&self, now_ms: i64) -> bool {
         self.has_oracle() && self.oracle.is_within_detection_time(now_ms)
     }

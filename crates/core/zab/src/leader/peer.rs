@@ -1,3 +1,5 @@
+//! What a leader knows about each connected learner.
+
 use proto::{ServerId, Zxid};
 
 use crate::Epoch;
@@ -15,19 +17,19 @@ pub(super) struct Peer {
     pub(super) identity: Option<Identity>,
     /// When its last packet arrived.
     pub(super) last_heard_ms: i64,
-    /// Set if it sends heartbeats, and wants them.
+    /// Set if the learner sends heartbeats, and wants them.
     pub(super) detector: Option<FailureDetector>,
-    /// Whether it has been looking for a leader since.
+    /// Whether the learner has looked for a leader since its last packet.
     pub(super) is_looking: bool,
-    /// Where its history would be continued, if it can check that.
+    /// Where the learner's history would be continued, if it can check that.
     pub(super) join_point: Option<Fingerprint>,
-    /// Whether it has said that its history cannot be continued.
+    /// Whether the learner has said that its history cannot be continued.
     pub(super) needs_snapshot: bool,
-    /// How far its history reached when it got NEWLEADER.
+    /// How far the learner's history reached when it got NEWLEADER.
     pub(super) synced_to: Zxid,
     pub(super) unacked: Unacked,
     pub(super) backlog: Backlog,
-    /// The PINGs it has to answer, and those it has answered.
+    /// The PINGs that the learner has to answer, and those it has answered.
     pub(super) pings: u64,
     pub(super) pongs: u64,
 }
@@ -36,12 +38,13 @@ pub(super) struct Peer {
 pub(super) struct Identity {
     pub(super) server: ServerId,
     pub(super) accepted: Epoch,
-    /// Whether it came as a follower. A voter that comes as an observer is not counted.
+    /// Whether the learner came as a follower. A voter that comes as an observer is not counted.
     pub(super) follower: bool,
-    /// Whether it accepts cumulative COMMITs, see [`crate::wire::CUMULATIVE_ACKS_VERSION`].
+    /// Whether the learner accepts cumulative COMMITs, see
+    /// [`crate::wire::CUMULATIVE_ACKS_VERSION`].
     pub(super) cumulative_acks: bool,
-    /// Whether it observes because of the committed configuration, not because its history is lost.
-    /// It may be a voter in the proposed configuration.
+    /// Whether the learner observes because of the committed configuration, not because its history
+    /// is lost. It may be a voter in the proposed configuration.
     pub(super) listed_observer: bool,
     /// The extension sent by an Oxkeeper server.
     pub(super) extension: Option<Extension>,
@@ -56,11 +59,11 @@ pub(super) enum Stage {
     Introduced,
     /// LEADERINFO was sent; waiting for ACKEPOCH.
     SentLeaderInfo,
-    /// It promised, but a quorum has not. `last` is where its history ends.
+    /// The learner has promised the epoch, but a quorum has not. `last` is where its history ends.
     Promised { last: Zxid, counts: bool },
     /// Everything up to NEWLEADER was sent. An early ack is remembered.
     Synchronizing { by_snapshot: bool, early_ack: Option<Zxid> },
-    /// It has acknowledged NEWLEADER. The epoch is not established, or it has a backlog.
+    /// The learner has acknowledged NEWLEADER. The epoch is not established, or it has a backlog.
     Synchronized,
     /// UPTODATE was sent.
     Serving,
@@ -84,17 +87,17 @@ impl Peer {
         }
     }
 
-    /// Whether its heartbeats have stopped.
+    /// Whether the learner's heartbeats have stopped.
     pub(super) fn is_silent(&self) -> bool {
         self.detector.is_some_and(|detector| detector.is_silent())
     }
 
-    /// Whether it gets what is proposed and committed from now on.
+    /// Whether the learner gets what is proposed and committed from now on.
     pub(super) fn is_in_broadcast(&self) -> bool {
         self.stage == Stage::Serving || (self.is_joining() && !self.backlog.is_held())
     }
 
-    /// Whether it was sent NEWLEADER, and no UPTODATE yet.
+    /// Whether the learner was sent NEWLEADER, and no UPTODATE yet.
     pub(super) fn is_joining(&self) -> bool {
         matches!(self.stage, Stage::Synchronizing { .. } | Stage::Synchronized)
     }
@@ -103,12 +106,12 @@ impl Peer {
         self.identity.is_some_and(|identity| identity.follower)
     }
 
-    /// Whether it accepts cumulative COMMITs.
+    /// Whether the learner accepts cumulative COMMITs.
     pub(super) fn cumulative_acks(&self) -> bool {
         self.identity.is_some_and(|identity| identity.cumulative_acks)
     }
 
-    /// Whether it serves and knows the messages of a leader transfer.
+    /// Whether the learner serves and knows the messages of a leader transfer.
     pub(super) fn supports_transfer(&self) -> bool {
         let extension = self.identity.and_then(|identity| identity.extension);
         self.stage == Stage::Serving

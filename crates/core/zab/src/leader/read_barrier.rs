@@ -18,7 +18,7 @@ use crate::wire::FromLeader;
 /// A barrier that is not confirmed yet.
 #[derive(Debug, Clone)]
 pub(super) struct ReadBarrier {
-    /// `None` is this server.
+    /// The learner that has asked for the barrier; `None` is this server.
     asker: Option<LearnerId>,
     /// How many PINGs each learner had been sent when the barrier arrived.
     earlier_pings: SmallVec<[(LearnerId, u64); 8]>,

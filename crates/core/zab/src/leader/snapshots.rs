@@ -53,7 +53,8 @@ impl Leader {
         }
     }
 
-    /// A follower that serves compares the digest of every transaction with its own tree.
+    /// Whether a quorum of independent trees checks this one. A follower that serves compares the
+    /// digest of every transaction with its own tree.
     fn is_checked_by_quorum(&self) -> bool {
         let has_own_tree = |server: ServerId| !self.doubts.copies.contains(&server);
         has_own_tree(self.me)

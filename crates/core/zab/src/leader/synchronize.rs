@@ -61,7 +61,7 @@ impl Leader {
         self.learners(alike).len() >= self.limits.syncs_max(by_snapshot)
     }
 
-    /// The first ACK after NEWLEADER was sent.
+    /// Handles a learner's first ACK after NEWLEADER was sent.
     pub(super) fn synchronized(
         &mut self,
         now_ms: i64,

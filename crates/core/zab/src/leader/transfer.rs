@@ -115,7 +115,9 @@ impl Leader {
     fn is_quorum_of(&self, learners: &BTreeSet<LearnerId>, is_leaving: bool) -> bool {
         let counted = |learner| self.peers.get(learner)?.counted_as();
         let mut servers: Vec<ServerId> = learners.iter().filter_map(counted).collect();
-        servers.extend(Some(self.me).filter(|_| !is_leaving));
+        if !is_leaving {
+            servers.push(self.me);
+        }
         self.quorums.committed().is_quorum(|server| servers.contains(&server))
     }
 
@@ -171,8 +173,10 @@ impl Leader {
     }
 
     pub(super) fn hand_over(&mut self, now_ms: i64, owners: &[(SessionId, Option<LearnerId>)]) {
-        let may_hand_over = self.may_hand_over();
-        let Some(handoff) = self.handoff.as_mut().filter(|_| may_hand_over) else { return };
+        if !self.may_hand_over() {
+            return;
+        }
+        let handoff = self.handoff.as_mut().expect("only a running transfer may hand over");
         handoff.step = Step::HandedOver;
         handoff.due_ms = now_ms + LEAVE_MAX_MS;
         let successor = handoff.successor;
@@ -200,7 +204,7 @@ impl Leader {
             _ if self.follower(successor).is_none() => self.cancel(TransferError::NotAFollower),
             Step::WaitingForQuorum if is_due => self.cancel(TransferError::TargetLags),
             Step::WaitingForAll if is_due => {
-                let Some(handoff) = &mut self.handoff else { return };
+                let handoff = self.handoff.as_mut().expect("the transfer is still running");
                 handoff.step = Step::WaitingForQuorum;
                 handoff.due_ms += PREPARE_MAX_MS - LAGGARD_MAX_MS;
             }

@@ -1,3 +1,5 @@
+//! What a leader reports to operators: its phase, its learners and their lag.
+
 use proto::{ServerId, Zxid};
 
 use super::LearnerId;
@@ -12,14 +14,14 @@ pub struct LearnerView {
     pub learner: LearnerId,
     /// Its server id.
     pub server: ServerId,
-    /// Whether it came as a follower.
+    /// Whether the learner came as a follower.
     pub is_follower: bool,
-    /// Whether it serves clients.
+    /// Whether the learner serves clients.
     pub is_synced: bool,
 }
 
 impl Leader {
-    /// How far it has come.
+    /// The phase of the protocol that this leader is in.
     pub fn zab_state(&self) -> ZabState {
         match self.phase {
             Phase::Discovery | Phase::Promising | Phase::Agreeing => ZabState::Discovery,

@@ -9,8 +9,8 @@ use crate::wire::{ConfigText, ProposedTxn};
 use membership::Configuration;
 
 impl Learner {
-    /// Runs before the transaction is logged: a server that acknowledges it uses the configuration
-    /// in elections from then on.
+    /// Notes the configuration in `txn` before the transaction is logged: a server that
+    /// acknowledges it uses the configuration in elections from then on.
     pub(super) fn remember_proposed_config(
         &mut self,
         txn: &ProposedTxn,

@@ -1,3 +1,5 @@
+//! The inputs and outputs of a learner, and the reasons for which it leaves its leader.
+
 use proto::{ServerId, SessionId, Zxid};
 use thiserror::Error;
 
@@ -9,9 +11,9 @@ use membership::Configuration;
 /// The role of a learner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// It acknowledges what it logs.
+    /// A follower acknowledges what it logs.
     Follower,
-    /// It only receives committed transactions.
+    /// An observer only receives committed transactions.
     Observer,
 }
 
@@ -71,12 +73,12 @@ pub enum Output {
     Disk(DiskCommand),
     /// A snapshot follows on the stream: keep it aside until [`DiskCommand::InstallSnapshot`].
     ReceiveSnapshot {
-        /// What it holds.
+        /// The last zxid in the snapshot.
         zxid: Zxid,
     },
     /// The leader is established and everything up to here is committed: apply it.
     Commit {
-        /// The last one.
+        /// The last committed zxid.
         upto: Zxid,
     },
     /// A configuration was proposed. It must be persisted before later outputs take effect.
@@ -163,7 +165,7 @@ pub enum Ended {
     /// would have to wait in memory.
     #[error("its disk is full or slow, and has not written {zxid} within syncLimit")]
     SlowDisk {
-        /// The oldest one.
+        /// The oldest transaction that is not written.
         zxid: Zxid,
     },
     /// The leader violated the protocol.

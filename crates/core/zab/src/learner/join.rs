@@ -23,7 +23,8 @@ pub(super) struct Join {
 }
 
 impl Learner {
-    /// Runs before LEADERINFO is handled. `prefers_snapshot` asks for one in any case.
+    /// Decides, before LEADERINFO is handled, whether to ask for a snapshot. `prefers_snapshot`
+    /// asks for one in any case.
     pub(crate) fn compare_histories(
         &mut self,
         leader: ServerId,

@@ -1,3 +1,5 @@
+//! The state of a learner, its timers, and the order in which it writes, acknowledges and applies.
+
 use std::collections::VecDeque;
 
 use proto::{ServerId, Zxid, planted};
@@ -47,7 +49,7 @@ pub struct Learner {
     has_read_barriers: bool,
     upstream: Upstream,
     /// Set if the leader sends heartbeats, and wants them.
-    heartbeats: Option<(HeartbeatTimer, FailureDetector)>,
+    heartbeats: Option<Heartbeats>,
     /// A committed transaction of the old history that the leader's has not shown yet.
     pub(super) unmatched: Option<Zxid>,
     pub(super) phase: Phase,
@@ -74,7 +76,7 @@ pub struct Learner {
     pub(super) leader_committed: Zxid,
     pub(super) applied: Zxid,
     pub(super) last_heard_ms: i64,
-    /// The last packet, which may be a heartbeat.
+    /// When the last packet arrived, which may have been a heartbeat.
     last_packet_ms: i64,
     /// Since when a leader that was not reached yet is [down](Input::LeaderIsDown).
     down_since_ms: Option<i64>,
@@ -112,6 +114,13 @@ pub(super) enum Phase {
     /// UPTODATE came: clients can be served.
     Serving,
     Ended,
+}
+
+/// The heartbeats between a learner and an Oxkeeper leader.
+#[derive(Debug, Clone, Copy)]
+struct Heartbeats {
+    timer: HeartbeatTimer,
+    leader: FailureDetector,
 }
 
 impl Learner {
@@ -168,13 +177,13 @@ impl Learner {
         }
     }
 
-    /// The same, with dynamic reconfiguration enabled.
+    /// Enables dynamic reconfiguration.
     pub fn dynamic(mut self) -> Self {
         self.is_dynamic = true;
         self
     }
 
-    /// The same, and it offers heartbeats and compares ensembles with an Oxkeeper leader.
+    /// Makes the learner offer heartbeats to an Oxkeeper leader, and compare ensemble ids with it.
     pub fn extended(mut self, ensemble: Option<EnsembleId>) -> Self {
         let heartbeat_timeout_ms = self.limits.heartbeat_timeout_ms;
         self.extension = Some(Extension {
@@ -189,8 +198,9 @@ impl Learner {
         self
     }
 
-    /// The same, for a server that is not intact and may have promised any epoch up to `floor`. It
-    /// takes no history from an earlier leader, and counts only if it comes as a follower.
+    /// Marks the learner as that of a server that is not intact and may have promised any epoch up
+    /// to `floor`. It takes no history from an earlier leader, and counts only if it comes as a
+    /// follower.
     pub fn repairing(mut self, kind: Kind, floor: Epoch) -> Self {
         self.kind = kind;
         self.promise_floor = Some(floor.max(self.accepted));
@@ -272,7 +282,7 @@ impl Learner {
 
     /// When [`Input::Timeout`] is due.
     pub fn poll_timeout(&self) -> Option<i64> {
-        let heartbeat_ms = self.heartbeats.map_or(i64::MAX, |(timer, _)| timer.due_ms());
+        let heartbeat_ms = self.heartbeats.map_or(i64::MAX, |heartbeats| heartbeats.timer.due_ms());
         Some(self.deadline_ms()?.min(heartbeat_ms))
     }
 
@@ -293,7 +303,7 @@ impl Learner {
 
     /// How long it takes to notice that the leader is silent, ms.
     pub fn detection_ms(&self) -> i64 {
-        self.heartbeats.map_or(self.limits.sync_ms(), |(_, leader)| leader.timeout_ms())
+        self.heartbeats.map_or(self.limits.sync_ms(), |heartbeats| heartbeats.leader.timeout_ms())
     }
 
     /// The last time at which the leader was certainly reachable.
@@ -308,14 +318,14 @@ impl Learner {
 
     fn packet_arrived(&mut self, now_ms: i64) {
         self.last_packet_ms = now_ms;
-        if let Some((_, leader)) = &mut self.heartbeats {
+        if let Some(Heartbeats { leader, .. }) = &mut self.heartbeats {
             leader.heard();
         }
     }
 
     fn heartbeat(&mut self, now_ms: i64) {
         let serves = self.serves();
-        let Some((timer, leader)) = &mut self.heartbeats else { return };
+        let Some(Heartbeats { timer, leader }) = &mut self.heartbeats else { return };
         let Some(interval_ms) = timer.expire(now_ms) else { return };
         // Before UPTODATE the leader's heartbeats may wait behind a transfer.
         if serves {
@@ -379,7 +389,7 @@ impl Learner {
         self.leader_committed
     }
 
-    /// Its role.
+    /// Whether this learner follows or observes.
     pub fn kind(&self) -> Kind {
         self.kind
     }
@@ -419,7 +429,8 @@ impl Learner {
         }
         let timeout_ms = own.heartbeat_timeout_ms;
         self.heartbeats = HeartbeatTimer::start(self.last_heard_ms, timeout_ms)
-            .zip(FailureDetector::negotiate(timeout_ms, leader.heartbeat_timeout_ms));
+            .zip(FailureDetector::negotiate(timeout_ms, leader.heartbeat_timeout_ms))
+            .map(|(timer, leader)| Heartbeats { timer, leader });
         Ok(())
     }
 
@@ -514,7 +525,9 @@ impl Learner {
             let upto = self.received;
             let mut origin = self.join.origin;
             // A tree that grows from the empty one is nobody's copy.
-            origin.leader.take_if(|_| zxid == Zxid::ZERO);
+            if zxid == Zxid::ZERO {
+                origin.leader = None;
+            }
             self.submit_to_disk(DiskCommand::InstallSnapshot { zxid, upto, origin });
         }
     }

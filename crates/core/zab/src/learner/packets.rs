@@ -11,7 +11,7 @@ use crate::wire::{FromLeader, FromLearner, ProposedTxn};
 impl Learner {
     pub(super) fn receive(&mut self, packet: FromLeader) -> Result<(), PeerMisbehaved> {
         let streaming = self.phase >= Phase::Synchronizing;
-        let up = self.serves();
+        let is_serving = self.serves();
         match (self.phase, packet) {
             (Phase::Introducing, FromLeader::LeaderInfo { epoch, protocol_version, extension }) => {
                 if let Some(extension) = extension {
@@ -70,20 +70,20 @@ impl Learner {
                 self.activate(zxid, designated_leader);
             }
             (_, FromLeader::Ping { zxid }) if streaming => {
-                // Before UPTODATE it is only a keepalive: Java's leader takes the first
-                // answer for the ACK of NEWLEADER.
-                if up {
+                // Before UPTODATE a PING is only a keepalive: Java's leader takes the first answer
+                // for the ACK of NEWLEADER.
+                if is_serving {
                     self.outputs.push_back(Output::Pinged { zxid });
                 }
             }
-            (_, FromLeader::Revalidate { session, valid }) if up => {
+            (_, FromLeader::Revalidate { session, valid }) if is_serving => {
                 self.outputs.push_back(Output::Revalidated { session, valid });
             }
-            (_, FromLeader::Sync) if up => self.outputs.push_back(Output::Synced),
-            (_, FromLeader::ReadBarrier) if up => {
+            (_, FromLeader::Sync) if is_serving => self.outputs.push_back(Output::Synced),
+            (_, FromLeader::ReadBarrier) if is_serving => {
                 self.outputs.push_back(Output::ReadBarrierConfirmed)
             }
-            (_, FromLeader::Transfer(message)) if up => self.on_transfer(message),
+            (_, FromLeader::Transfer(message)) if is_serving => self.on_transfer(message),
             (phase, packet) => {
                 let kind = packet.to_packet().kind;
                 return Err(PeerMisbehaved::UnexpectedPacket { kind, during: during(phase) });
@@ -111,7 +111,8 @@ impl Learner {
         self.own.map(|own| own.committed).filter(|known| *known > zxid && known.counter() > 0)
     }
 
-    /// A Java leader begins to queue proposals before it decides where its snapshot ends.
+    /// Whether the snapshot already holds `zxid`. A Java leader begins to queue proposals before it
+    /// decides where its snapshot ends.
     fn is_repeated(&self, zxid: Zxid) -> bool {
         self.phase == Phase::Synchronizing && zxid <= self.in_snapshot
     }

@@ -7,6 +7,14 @@ use super::machine::{Member, Role};
 use crate::wire::Notification;
 use crate::{ServerState, learner};
 
+/// A leader that this server has left because it lacks access control.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct LeftLeader {
+    leader: ServerId,
+    /// Until when this server stays away from that leader.
+    until_ms: i64,
+}
+
 impl Member {
     /// The members that this leader does not know to have access control. It cannot see the observers
     /// of an observer master, which refuses them itself.
@@ -26,8 +34,10 @@ impl Member {
     }
 
     pub(super) fn enforce_access_control(&mut self, now_ms: i64) {
+        if !self.needs_access_control {
+            return;
+        }
         match &mut self.role {
-            _ if !self.needs_access_control => {}
             Role::Leading(leader) => leader.close_without_access_control(now_ms),
             Role::Learning { observers: Some(observers), .. } => {
                 observers.close_without_access_control();
@@ -36,8 +46,8 @@ impl Member {
         }
     }
 
-    /// An established leader is followed once in a while: it may know that access control was
-    /// disabled.
+    /// Whether to ignore a server because it lacks access control. An established leader is
+    /// followed once in a while all the same: it may know that access control was disabled.
     pub(super) fn is_barred(
         &self,
         now_ms: i64,
@@ -45,17 +55,19 @@ impl Member {
         notification: &Notification,
     ) -> bool {
         let was_left =
-            self.left_leader.is_some_and(|(id, until_ms)| id == from && now_ms < until_ms);
+            self.left_leader.is_some_and(|left| left.leader == from && now_ms < left.until_ms);
         self.needs_access_control
             && (notification.state == ServerState::Looking || was_left)
             && !notification.status.as_ref().is_some_and(|status| status.has_access_control)
     }
 
-    /// It stays away until that leader has lost its quorum, if the others leave too.
+    /// Leaves a leader without access control, for long enough that it loses its quorum if the
+    /// other followers leave too.
     pub(super) fn leave_leader(&mut self, now_ms: i64) {
         let Some((_, leader)) = self.learner() else { return };
         let limits = self.settings.limits;
-        self.left_leader = Some((leader, now_ms + limits.init_ms() + limits.sync_ms()));
+        let until_ms = now_ms + limits.init_ms() + limits.sync_ms();
+        self.left_leader = Some(LeftLeader { leader, until_ms });
         self.stop_following(now_ms, learner::Ended::NoAccessControl);
     }
 }

@@ -21,14 +21,15 @@ impl Match {
     }
 }
 
-/// Each match is at the newest zxid for which both sides have a digest.
+/// This server's digests against those of the voters. Each match is at the newest zxid for which
+/// both sides have a digest.
 #[derive(Debug)]
 pub(super) struct Comparison {
-    /// With the digest that a quorum of witnesses has.
+    /// The match with the digest that a quorum of witnesses has.
     pub quorum: Option<Match>,
     pub servers: BTreeMap<ServerId, Match>,
-    /// Whether a quorum has a mismatch, and none of it another tree than this server. The cause is
-    /// not their disks then.
+    /// Whether a quorum of voters report a digest mismatch although none of them differs from this
+    /// server. The stated digest is then wrong, not their disks.
     pub is_mismatch_common: bool,
 }
 

@@ -58,9 +58,10 @@ impl Member {
         self.election.handle(now_ms, input);
     }
 
-    /// The configurations whose voters it asks for their status. A server that cannot trust its
-    /// history, and has no vote in the committed one, may owe its vote to a proposal that it only
-    /// hears of now. The others do not wait for the voters of such a proposal, which may be stale.
+    /// The configurations whose voters this server asks for their status. A server that cannot
+    /// trust its history, and has no vote in the committed one, may owe its vote to a proposal that
+    /// it only hears of now. The others do not wait for the voters of such a proposal, which may be
+    /// stale.
     pub(super) fn consulted_quorums(&self) -> Cow<'_, Quorums> {
         let is_joiner = !self.recovered.integrity.may_vote() && !self.quorums.is_voter(self.me);
         match self.advertised.as_ref().filter(|_| is_joiner) {

@@ -24,9 +24,10 @@ pub const INQUIRY_BACKOFF_MS: i64 = 5000;
 /// The digests of a member's tree.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Digests {
-    /// Its digest now and at some zxids before, the newest first. Every server picks the same ones.
+    /// The tree's digest now and at some zxids before, the newest first. Every server picks the
+    /// same ones.
     pub recent: Vec<(Zxid, i64)>,
-    /// Whether the latest digest that came with a transaction or snapshot was another one.
+    /// Whether the latest digest that came with a transaction or snapshot differed from the tree's.
     pub differs: bool,
     /// Whether digests are turned off, so that nothing can ever be compared.
     pub are_disabled: bool,
@@ -60,7 +61,7 @@ impl Verification {
         self.inquiry.map(|inquiry| inquiry.until_ms)
     }
 
-    /// The next role asks again, if there is reason to.
+    /// Ends the inquiry without a result. The next role asks again if the mismatch remains.
     pub(super) fn abandon_inquiry(&mut self) {
         self.inquiry = None;
     }
@@ -71,12 +72,12 @@ impl Verification {
 }
 
 impl Member {
-    /// Whether it waits for the digests of the others, and must accept no clients.
+    /// Whether this server waits for the digests of the others, and must accept no clients.
     pub fn is_verifying(&self) -> bool {
         self.verification.inquiry.is_some()
     }
 
-    /// Whether it polls the voters for their digests.
+    /// Whether this server polls the voters for their digests.
     pub fn is_comparing(&self) -> bool {
         let is_unsettled = self.is_disputed()
             || self.verification.has_failed_check
@@ -95,7 +96,7 @@ impl Member {
         self.recovered.copy_of
     }
 
-    /// Whether a mismatch would make it ask the others now.
+    /// Whether a mismatch would make this server ask the voters for their digests now.
     pub fn would_verify(&self, now_ms: i64) -> bool {
         matches!(self.role, Role::Leading(_) | Role::Learning { .. })
             && self.recovered.integrity == Integrity::Intact
@@ -119,7 +120,7 @@ impl Member {
         }
     }
 
-    /// Returns the cause if this server has to be repaired.
+    /// Judges the compared digests. Returns the cause if this server has to be repaired.
     pub(super) fn verify(&mut self, now_ms: i64, comparison: &Comparison) -> Option<Cause> {
         if let Some(Match::Different(zxid)) = comparison.quorum {
             return Some(Cause::Diverged(zxid));
@@ -177,7 +178,7 @@ impl Member {
 
     /// Ends the probation of a tree that came by snapshot or by a repair.
     fn confirm_new_tree(&mut self, comparison: &Comparison) {
-        // Before that, the digests may still be those of the old tree.
+        // Before the broadcast phase, the digests may still be those of the old tree.
         if self.zab_state() != ZabState::Broadcast || self.verification.has_failed_check {
             return;
         }

@@ -10,7 +10,7 @@ use crate::disk::DiskCommand;
 use crate::integrity::{EnsembleId, Integrity};
 
 impl Member {
-    /// The ensemble id that it requires. A damaged server accepts any.
+    /// The ensemble id that this server requires of others. A damaged server accepts any.
     pub(super) fn own_ensemble(&self) -> Option<EnsembleId> {
         self.recovered.ensemble.filter(|_| self.recovered.integrity.has_usable_history())
     }

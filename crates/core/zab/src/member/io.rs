@@ -1,3 +1,5 @@
+//! The settings, inputs and outputs of a member.
+
 use proto::{ServerId, Zxid};
 
 use super::{Digests, Recovered};
@@ -65,9 +67,10 @@ pub enum Input {
         /// Whether this server is about to stop. It takes no further role then.
         is_leaving: bool,
     },
-    /// While it is enabled, servers without access control are neither elected nor served.
+    /// While access control is enabled, servers without access control are neither elected nor
+    /// served.
     AccessControl {
-        /// What the tree says.
+        /// Whether the tree's users and roles are enabled.
         is_enabled: bool,
     },
     /// Access control is still enabled after synchronizing with a leader that does not have it.
@@ -129,16 +132,16 @@ pub enum Notice {
     },
     /// All voters are present, so this server votes for the best history although it is not intact.
     Supports {
-        /// Who has it.
+        /// The server with the best history.
         candidate: ServerId,
-        /// Where it ends.
+        /// Where that server's history ends.
         zxid: Zxid,
     },
-    /// A digest mismatch is not this server's fault: enough others have the same.
+    /// A digest mismatch is not this server's fault: enough others have the same tree.
     DigestConfirmed,
     /// No majority agrees on a digest, so this server keeps its own tree.
     DigestUnresolved,
-    /// That server and this one have removed each other in two recoveries.
+    /// The named server and this one have removed each other in two recoveries.
     RecoveredSeparately(ServerId),
 }
 

@@ -1,14 +1,18 @@
+//! The member's state machine: it begins and ends roles, and routes inputs and outputs between them
+//! and the election.
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use proto::{ServerId, Zxid, planted};
 
+use super::access_control::LeftLeader;
 use super::backoff::{Backoff, Repairs};
 use super::digests::Verification;
-use super::participation::Participation;
+use super::participation::{LoggedWait, Participation};
 use super::recovery::FormerMembers;
 use super::status_exchange::Probe;
 use super::voter_status::{Report, VoterReports};
-use super::{EndedRole, Input, Notice, Output, Recovered, Settings};
+use super::{EndedRole, Input, Output, Recovered, Settings};
 use crate::disk::{DiskCommand, Durable};
 use crate::election::{self, Election, Vote};
 use crate::history::History;
@@ -39,8 +43,7 @@ pub struct Member {
     pub(super) is_leaving: bool,
     /// See [`Input::AccessControl`].
     pub(super) needs_access_control: bool,
-    /// A leader without access control that it has left, and until when it stays away.
-    pub(super) left_leader: Option<(ServerId, i64)>,
+    pub(super) left_leader: Option<LeftLeader>,
     pub(super) client_ports: BTreeMap<ServerId, u16>,
     /// The voters and observers that last reported no ensemble id.
     pub(super) without_id: BTreeSet<ServerId>,
@@ -49,20 +52,19 @@ pub struct Member {
     ended_role: EndedRole,
     /// When the present role or search began.
     pub(super) role_began_ms: i64,
-    /// What the disk has; of the history, what it had between the last two roles.
+    /// The state of the disk. The end of the history in it is updated only between two roles.
     pub(super) recovered: Recovered,
-    /// Whether it began the present role as an observer because it was not intact.
+    /// Whether this server began the present role as an observer because it was not intact.
     is_repairing: bool,
     pub(super) peers: VoterReports,
-    /// How it takes part in the present search.
+    /// How this server takes part in the present search.
     pub(super) participation: Option<Participation>,
     pub(super) probe: Probe,
     pub(super) former: FormerMembers,
     backoff: Backoff,
     pub(super) repairs: Repairs,
     pub(super) verification: Verification,
-    /// Why there is no election, as it was last logged, and when.
-    pub(super) logged_wait: Option<(Notice, i64)>,
+    pub(super) logged_wait: Option<LoggedWait>,
     /// Only for a planted defect: the end of the history in memory.
     planted_last: Option<Zxid>,
     pub(super) outputs: VecDeque<Output>,
@@ -119,7 +121,7 @@ impl Member {
         }
     }
 
-    /// The same, with dynamic reconfiguration enabled.
+    /// As [`Member::new`], with dynamic reconfiguration enabled.
     pub fn dynamic(me: ServerId, mut settings: Settings, view: View) -> Self {
         settings.election.takes_configs = true;
         let config = view.committed().text().clone();
@@ -218,7 +220,7 @@ impl Member {
         self.ended_role
     }
 
-    /// The epoch of its history.
+    /// The epoch of this server's history (`currentEpoch`).
     pub fn current_epoch(&self) -> crate::Epoch {
         self.recovered.position.current
     }
@@ -314,7 +316,7 @@ impl Member {
         }
     }
 
-    /// Moves outputs of the parts to the whole, until nothing changes any more.
+    /// Handles the outputs of the election and of the role, until neither has any.
     fn collect(&mut self, now_ms: i64, history: &dyn History) {
         loop {
             if let Some(output) = self.election.poll_output() {
@@ -346,7 +348,7 @@ impl Member {
                 self.notify(to, notification, false, history);
             }
             election::Output::Reconnect => self.outputs.push_back(Output::Reconnect),
-            // It has abstained, so the others have a leader without it.
+            // This server has abstained, so the others have a leader without it.
             election::Output::Decided { .. } if self.verification.has_failed_check => {
                 self.begin_repair(now_ms, Cause::FailedCheck, history);
             }
@@ -384,15 +386,15 @@ impl Member {
         };
         leader.set_ensemble(self.recovered.ensemble, self.new_ensemble_id());
         leader.set_isolated(self.election.isolated().iter().copied());
-        let (oracle, is_alone) = self.election.oracle();
-        leader.set_oracle(now_ms, oracle.clone(), is_alone);
+        leader.set_oracle(now_ms, self.election.oracle().clone(), self.election.decides_alone());
         self.outputs.push_back(Output::Lead);
         self.role = Role::Leading(Box::new(leader));
         self.update_doubts();
     }
 
-    /// A peer resends its last notification on a new connection, so a restarted server can be
-    /// elected by votes from before. It would wait for followers until initLimit.
+    /// Steps down if a quorum follows another leader. A peer resends its last notification on a new
+    /// connection, so a restarted server can be elected by votes from before. It would wait for
+    /// followers until initLimit.
     pub(super) fn yield_to_other_leader(&mut self, now_ms: i64) {
         if self.leader().is_none_or(Leader::was_established) {
             return;
@@ -530,7 +532,7 @@ impl Member {
         }
     }
 
-    /// Whether it has observed only to get the leader's history, and is to follow.
+    /// Whether this server has observed only to get the leader's history, and is to follow.
     fn is_repaired(&self) -> bool {
         self.is_repairing && !self.is_configured_observer()
     }

@@ -16,7 +16,7 @@ impl Member {
         }
     }
 
-    /// The same, mutable.
+    /// As [`Member::observer_master`], mutable.
     pub(super) fn observers(&mut self) -> Option<&mut ObserverMaster> {
         match &mut self.role {
             Role::Learning { observers, .. } => observers.as_deref_mut(),

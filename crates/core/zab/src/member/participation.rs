@@ -17,8 +17,15 @@ const LOG_WAIT_INTERVAL_MS: i64 = 60_000;
 pub(super) enum Participation {
     Votes,
     Abstains,
-    /// It votes for this history, or a better one.
+    /// The member votes for this history, or a better one.
     Supports(ServerId, HistoryEnd),
+}
+
+/// The last log line that explained why no leader is elected.
+#[derive(Debug, Clone)]
+pub(super) struct LoggedWait {
+    notice: Notice,
+    at_ms: i64,
 }
 
 impl Member {
@@ -51,7 +58,7 @@ impl Member {
     }
 
     fn first_vote(&self) -> election::Input {
-        // A newer configuration may make a voter of it while it looks.
+        // A newer configuration may make a voter of this server while it looks.
         let may_vote = self.quorums.committed().is_voter(self.me) || self.view.is_some();
         let history_end = may_vote.then(|| self.recovered.position.history_end());
         match self.successor.filter(|leader| *leader != self.me || may_vote) {
@@ -67,11 +74,11 @@ impl Member {
         else {
             return;
         };
-        let is_recent = |(said, at_ms): &(Notice, i64)| {
-            *said == notice && now_ms - at_ms < LOG_WAIT_INTERVAL_MS
+        let is_recent = |logged: &LoggedWait| {
+            logged.notice == notice && now_ms - logged.at_ms < LOG_WAIT_INTERVAL_MS
         };
         if !self.logged_wait.as_ref().is_some_and(is_recent) {
-            self.logged_wait = Some((notice.clone(), now_ms));
+            self.logged_wait = Some(LoggedWait { notice: notice.clone(), at_ms: now_ms });
             self.outputs.push_back(Output::Notice(notice));
         }
     }

@@ -30,7 +30,7 @@ impl FormerMembers {
 }
 
 impl Member {
-    /// Makes it send its status to these servers, which a recovery has removed.
+    /// Makes this member send its status to these servers, which a recovery has removed.
     pub fn with_former_members(mut self, servers: Vec<ServerId>) -> Self {
         self.former.servers = servers;
         self
@@ -107,7 +107,8 @@ impl Member {
         last.is_some_and(|epoch| end.peer_epoch < epoch.0.into())
     }
 
-    /// Neither gives way, because the later recovery may have the older data.
+    /// Logs that `rival` and this server were recovered separately. Neither gives way, because the
+    /// later recovery may have the older data.
     fn log_rival(&mut self, now_ms: i64, rival: ServerId) {
         if now_ms >= self.former.log_rival_due_ms {
             self.former.log_rival_due_ms = now_ms + LOG_RIVAL_INTERVAL_MS;

@@ -30,12 +30,12 @@ struct Assessment {
 }
 
 impl Member {
-    /// Whether its history can be relied on, as far as it knows.
+    /// Whether this server's history can be relied on, as far as it knows.
     pub fn integrity(&self) -> Integrity {
         self.recovered.integrity
     }
 
-    /// Whether it may vote with its tree, or show it to clients without a leader.
+    /// Whether this server may vote with its tree, or show it to clients without a leader.
     pub fn is_trusted(&self) -> bool {
         self.recovered.integrity.may_vote() && !self.verification.has_failed_check
     }
@@ -46,8 +46,7 @@ impl Member {
             return;
         }
         let assessment = self.assess(now_ms, history);
-        let mut cause = assessment.cause;
-        let best = assessment.best;
+        let Assessment { mut cause, best, .. } = assessment;
         if cause.is_none() && self.recovered.integrity == Integrity::Intact {
             cause = self.verify(now_ms, &assessment.comparison);
             self.update_doubts();
@@ -69,9 +68,9 @@ impl Member {
         let status = self.status(false, history);
         let own = Report { state: self.state(), vote: None, status: Some(status) };
         let quorums = self.consulted_quorums();
-        let present = self.peers.present(now_ms, &quorums, (self.me, &own));
+        let present = self.peers.present(now_ms, &quorums, self.me, &own);
         let has_intact_quorum = present.has_intact_quorum();
-        let has_oracle = self.election.oracle().0.is_configured();
+        let has_oracle = self.election.oracle().is_configured();
         let best = present.chosen_history().or_else(|| present.best_history(has_oracle));
         let best = best.filter(|(_, end)| !self.predates_recovery(*end));
         // Java does not answer a request for its status, so it counts while it is connected.
@@ -84,7 +83,7 @@ impl Member {
             comparison: Comparison::of(&self.verification.digests, self.own_ensemble(), &present),
             is_dispensable: quorums.is_quorum(|voter| voter != self.me && is_intact(voter)),
             best: best.filter(|_| !has_intact_quorum),
-            waiting: (!has_intact_quorum && best.is_none()).then(|| waiting(&present)).flatten(),
+            waiting: if !has_intact_quorum && best.is_none() { waiting(&present) } else { None },
         }
     }
 

@@ -173,7 +173,7 @@ impl Member {
         }
     }
 
-    /// Where its history ends now, including writes in flight.
+    /// Where this server's history ends now, including writes in flight.
     pub(super) fn history_end(&self, history: &dyn History) -> HistoryEnd {
         let known = self.recovered.position.history_end();
         match self.role {

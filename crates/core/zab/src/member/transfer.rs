@@ -46,7 +46,7 @@ impl Member {
         self.is_leaving
     }
 
-    /// Whether it serves clients while it leads.
+    /// Whether this server serves clients while it leads.
     pub fn leads_with_clients(&self) -> bool {
         !self.settings.is_leader_without_clients
     }

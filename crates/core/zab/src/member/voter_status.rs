@@ -17,9 +17,9 @@ const STATUS_MAX_AGE_MS: i64 = 3000;
 #[derive(Debug, Clone)]
 pub(super) struct Report {
     pub(super) state: ServerState,
-    /// Whom it votes for or follows, and that server's history; `None` if it abstains.
+    /// Whom the voter votes for or follows, and that server's history; `None` if it abstains.
     pub(super) vote: Option<(ServerId, HistoryEnd)>,
-    /// `None` from Java, and from releases that do not send it.
+    /// The voter's status; `None` from Java, and from releases that do not send it.
     pub(super) status: Option<Status>,
 }
 
@@ -46,7 +46,7 @@ impl Report {
         self.integrity() == Integrity::Intact
     }
 
-    /// Whether it has ever had a node, or may have.
+    /// Whether the voter has ever had a node, or may have.
     pub(super) fn has_data(&self) -> bool {
         self.status
             .as_ref()
@@ -63,7 +63,7 @@ impl Report {
         self.status.as_ref()?.copy_of
     }
 
-    /// The highest epoch that it is known to have promised.
+    /// The highest epoch that the voter is known to have promised.
     fn accepted(&self) -> Epoch {
         match (&self.status, self.vote) {
             (Some(status), _) => status.accepted,
@@ -72,7 +72,7 @@ impl Report {
         }
     }
 
-    /// The usable history that it stands for, and who has it.
+    /// The usable history that the report stands for, and who has it.
     fn history(&self, server: ServerId) -> Option<(ServerId, HistoryEnd)> {
         match &self.status {
             Some(status) => {
@@ -82,7 +82,8 @@ impl Report {
         }
     }
 
-    /// Whether it shows a new server, whose history ends at `own`, that an ensemble has run.
+    /// Whether the report shows a new server, whose history ends at `own`, that an ensemble has
+    /// run.
     pub(super) fn shows_history_to(&self, own: HistoryEnd) -> bool {
         let is_empty = own == HistoryEnd::default();
         match (&self.status, self.vote) {
@@ -103,53 +104,67 @@ impl Report {
 /// The reports of the other voters.
 #[derive(Debug, Clone, Default)]
 pub(super) struct VoterReports {
-    /// With the time until which each counts.
-    reports: BTreeMap<ServerId, (Report, i64)>,
+    reports: BTreeMap<ServerId, Received>,
+}
+
+#[derive(Debug, Clone)]
+struct Received {
+    report: Report,
+    /// Until when the report shows that its sender is present.
+    until_ms: i64,
+}
+
+impl Received {
+    fn expire(&mut self) {
+        self.until_ms = i64::MIN;
+    }
 }
 
 impl VoterReports {
     pub(super) fn record(&mut self, now_ms: i64, from: ServerId, report: Report) {
         // Java does not answer a request for its status, and repeats its vote once a minute.
         let until_ms = if report.status.is_some() { now_ms + STATUS_MAX_AGE_MS } else { i64::MAX };
-        self.reports.insert(from, (report, until_ms));
+        self.reports.insert(from, Received { report, until_ms });
     }
 
     pub(super) fn expire(&mut self, server: ServerId) {
-        if let Some((_, until_ms)) = self.reports.get_mut(&server) {
-            *until_ms = i64::MIN;
+        if let Some(received) = self.reports.get_mut(&server) {
+            received.expire();
         }
     }
 
     /// Discards earlier votes, which are stale once a leader is established.
     pub(super) fn expire_votes(&mut self) {
-        let votes = self.reports.values_mut().filter(|(report, _)| report.status.is_none());
-        votes.for_each(|(_, until_ms)| *until_ms = i64::MIN);
+        let votes = self.reports.values_mut().filter(|received| received.report.status.is_none());
+        votes.for_each(Received::expire);
     }
 
     /// Discards the reports of voters that had no data.
     pub(super) fn expire_unused(&mut self) {
-        let unused = self.reports.values_mut().filter(|(report, _)| !report.has_data());
-        unused.for_each(|(_, until_ms)| *until_ms = i64::MIN);
+        let unused = self.reports.values_mut().filter(|received| !received.report.has_data());
+        unused.for_each(Received::expire);
     }
 
     /// The last report of each voter, however old.
     pub(super) fn all(&self) -> impl Iterator<Item = &Report> {
-        self.reports.values().map(|(report, _)| report)
+        self.reports.values().map(|received| &received.report)
     }
 
-    /// Its last report, however old.
+    /// The last report of `server`, however old.
     pub(super) fn last(&self, server: ServerId) -> Option<&Report> {
-        self.reports.get(&server).map(|(report, _)| report)
+        self.reports.get(&server).map(|received| &received.report)
     }
 
-    /// Whether it is known as a server that sends no status, as Java is.
+    /// Whether `server` is known as a server that sends no status, as Java is.
     pub(super) fn has_no_status(&self, server: ServerId) -> bool {
         self.last(server).is_some_and(|report| report.status.is_none())
     }
 
     /// The voters that last reported an unconfirmed copy.
     pub(super) fn copies(&self) -> impl Iterator<Item = ServerId> {
-        self.reports.iter().filter_map(|(server, (report, _))| report.copy_of().map(|_| *server))
+        self.reports
+            .iter()
+            .filter_map(|(server, received)| received.report.copy_of().map(|_| *server))
     }
 
     /// The leader that a quorum has last reported for an epoch after `current`.
@@ -169,7 +184,7 @@ impl VoterReports {
     /// The highest epoch that a server without a disk can have promised to a voter of `ensemble`: a
     /// candidate promises an epoch itself before it asks other servers.
     pub(super) fn promise_floor(&self, ensemble: Option<EnsembleId>) -> Epoch {
-        let reports = self.reports.values().map(|(report, _)| report);
+        let reports = self.reports.values().map(|received| &received.report);
         let members = reports.filter(|report| !EnsembleId::conflict(report.ensemble(), ensemble));
         members.map(Report::accepted).max().unwrap_or_default().min(Epoch::MAX)
     }
@@ -179,12 +194,16 @@ impl VoterReports {
         &'a self,
         now_ms: i64,
         quorums: &'a Quorums,
-        own: (ServerId, &'a Report),
+        me: ServerId,
+        own: &'a Report,
     ) -> Present<'a> {
-        let counts = |(server, (report, until_ms)): (&ServerId, &'a (Report, i64))| {
+        let counts = |(server, Received { report, until_ms }): (&ServerId, &'a Received)| {
             (now_ms <= *until_ms && quorums.is_voter(*server)).then_some((*server, report))
         };
-        Present { quorums, reports: self.reports.iter().filter_map(counts).chain([own]).collect() }
+        Present {
+            quorums,
+            reports: self.reports.iter().filter_map(counts).chain([(me, own)]).collect(),
+        }
     }
 }
 
@@ -204,7 +223,7 @@ impl<'a> Present<'a> {
         self.reports.get(&server).copied()
     }
 
-    /// Whether those for which `has` holds are a quorum of the server list in force.
+    /// Whether the voters for which `has` holds are a quorum of the server list in force.
     pub(super) fn is_quorum(&self, has: impl Fn(&Report) -> bool) -> bool {
         self.is_quorum_of(|server| self.get(server).is_some_and(&has))
     }
@@ -213,7 +232,7 @@ impl<'a> Present<'a> {
         self.quorums.committed().is_quorum(has)
     }
 
-    /// Whether the intact ones can elect a leader without help.
+    /// Whether the intact voters can elect a leader without help.
     pub(super) fn has_intact_quorum(&self) -> bool {
         let intact_in = |id, report: &Report| {
             report.is_intact() && !EnsembleId::conflict(report.ensemble(), id)
@@ -230,7 +249,7 @@ impl<'a> Present<'a> {
         self.quorums.voters().into_iter().filter(|voter| self.get(*voter).is_none()).collect()
     }
 
-    /// Those whose ensemble id conflicts with that of another one.
+    /// The servers whose ensemble id conflicts with that of another one.
     pub(super) fn foreign(&self) -> Vec<ServerId> {
         let conflicts = |one: &Report| {
             self.iter().any(|(_, other)| EnsembleId::conflict(one.ensemble(), other.ensemble()))

@@ -1,3 +1,5 @@
+//! Avoids decoding the same client identities for every forwarded request.
+
 use std::sync::Arc;
 
 use proto::Id;

@@ -1,3 +1,5 @@
+//! The errors of decoding what another server has sent.
+
 use thiserror::Error;
 
 use super::PacketKind;

@@ -22,7 +22,7 @@ pub struct Extension {
     pub ensemble: Option<EnsembleId>,
     /// Whether the sender knows [`super::Transfer`]. Earlier releases end before this field.
     pub supports_transfer: bool,
-    /// Whether it knows READBARRIER. Earlier releases end before this field.
+    /// Whether the sender knows READBARRIER. Earlier releases end before this field.
     pub supports_read_barrier: bool,
     /// Only from a leader or an observer master. Earlier releases end before this field.
     pub upstream: Upstream,
@@ -107,31 +107,32 @@ fn upstream(r: &mut Reader<'_>) -> Option<Upstream> {
 /// The status that a server sends with each vote.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Status {
-    /// Whether its files can be relied on.
+    /// Whether the sender's files can be relied on.
     pub integrity: Integrity,
-    /// Whether the latest digest in its history was not that of its tree.
+    /// Whether the latest digest in the sender's history was not that of its tree.
     pub digest_differs: bool,
-    /// Whether its tree contradicts the digest of its own snapshot. It abstains then.
+    /// Whether the sender's tree contradicts the digest of its own snapshot. It abstains then.
     pub has_failed_check: bool,
-    /// Whether it looks for a leader and does not hear from a quorum.
+    /// Whether the sender looks for a leader and does not hear from a quorum.
     pub is_isolated: bool,
-    /// Whether it wants the receiver's status in return.
+    /// Whether the sender wants the receiver's status in return.
     pub wants_reply: bool,
-    /// Its accepted epoch.
+    /// The sender's accepted epoch.
     pub accepted: Epoch,
-    /// Where its own history ends, regardless of its vote.
+    /// Where the sender's own history ends, regardless of its vote.
     pub history_end: HistoryEnd,
-    /// Its ensemble.
+    /// The sender's ensemble id.
     pub ensemble: Option<EnsembleId>,
-    /// Digests of its tree at recent zxids, the newest first.
+    /// Digests of the sender's tree at recent zxids, the newest first.
     pub digests: Vec<(Zxid, i64)>,
-    /// Its plaintext client port, or 0. Earlier releases end before this field.
+    /// The sender's plaintext client port, or 0. Earlier releases end before this field.
     pub client_port: u16,
     /// See [`Extension::has_access_control`].
     pub has_access_control: bool,
     /// See [`crate::integrity::Recovered::copy_of`]. Earlier releases end before this field.
     pub copy_of: Option<ServerId>,
-    /// Whether its history has only sessions, and no node. Earlier releases end before this field.
+    /// Whether the sender's history has only sessions, and no node. Earlier releases end before
+    /// this field.
     pub is_unused: bool,
 }
 
@@ -162,7 +163,7 @@ impl Status {
             out.put_i64(*digest);
         }
         out.put_i32(self.client_port.into());
-        // Only 0.2.0 uses the flags on both sides.
+        // The first and the last flag only keep their places: release 0.2.0 reads them.
         for flag in [false, self.has_access_control, false] {
             out.put_bool(flag);
         }

@@ -1,3 +1,5 @@
+//! The length-prefixed frames of the election port.
+
 use super::Error;
 
 /// The largest message on the election port (`QuorumCnxManager.PACKETMAXSIZE`), bytes.

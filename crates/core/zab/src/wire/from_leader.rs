@@ -1,3 +1,5 @@
+//! The messages from a leader to a learner, and their conversion to and from packets.
+
 use proto::jute::{Put, Reader};
 use proto::{OpCode, ServerId, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 
@@ -32,7 +34,7 @@ impl ProposedTxn {
 /// A packet from the leader to a learner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FromLeader {
-    /// The epoch it wants to lead.
+    /// The epoch that the sender wants to lead.
     LeaderInfo {
         /// The epoch.
         epoch: Epoch,
@@ -43,17 +45,17 @@ pub enum FromLeader {
     },
     /// Transactions follow.
     Diff {
-        /// The last one committed.
+        /// The last committed zxid.
         zxid: Zxid,
     },
     /// Truncate the log after this zxid; transactions follow.
     Trunc {
-        /// The last one to keep.
+        /// The last zxid to keep.
         zxid: Zxid,
     },
     /// A snapshot follows on the stream, then transactions.
     Snap {
-        /// What the snapshot holds.
+        /// The last zxid in the snapshot.
         zxid: Zxid,
     },
     /// Synchronization is complete.
@@ -65,7 +67,7 @@ pub enum FromLeader {
     },
     /// The epoch is established: serve.
     UpToDate,
-    /// Log this.
+    /// A transaction to log and acknowledge.
     Proposal(ProposedTxn),
     /// A proposal is committed.
     Commit {
@@ -119,7 +121,9 @@ impl FromLeader {
             FromLeader::LeaderInfo { epoch, protocol_version, extension } => {
                 let data = bytes(|out| {
                     out.put_i32(*protocol_version);
-                    extension.iter().for_each(|extension| extension.encode(out));
+                    if let Some(extension) = extension {
+                        extension.encode(out);
+                    }
                 });
                 (Kind::LeaderInfo, epoch.start(), Some(data))
             }

@@ -1,3 +1,5 @@
+//! The messages from a learner to its leader, and their conversion to and from packets.
+
 use std::sync::Arc;
 
 use proto::jute::{Put, Reader};

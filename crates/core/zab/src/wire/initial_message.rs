@@ -1,3 +1,5 @@
+//! The handshake that opens an election connection.
+
 use std::fmt;
 
 use proto::ServerId;

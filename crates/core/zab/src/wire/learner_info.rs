@@ -1,3 +1,5 @@
+//! The record with which a learner introduces itself, and the protocol versions.
+
 use proto::ServerId;
 use proto::jute::{Put, Reader};
 
@@ -7,7 +9,7 @@ use crate::PeerMisbehaved;
 /// The protocol of 3.4 and later: epochs are agreed on before anything is synchronized.
 pub const PROTOCOL_VERSION: i32 = 0x10000;
 
-/// The same protocol with cumulative ACKs and COMMITs.
+/// [`PROTOCOL_VERSION`] with cumulative ACKs and COMMITs.
 ///
 /// A Java server only checks whether a version is below [`PROTOCOL_VERSION`]. It gets the plain
 /// protocol, with one ACK and one COMMIT for each proposal.
@@ -38,7 +40,7 @@ impl LearnerInfo {
         }
     }
 
-    /// Its id, if it can learn from a server whose configuration has the version `ours`.
+    /// The learner's id, if it can learn from a server whose configuration has the version `ours`.
     ///
     /// # Errors
     /// When it speaks an older protocol, or has a newer configuration.

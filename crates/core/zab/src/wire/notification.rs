@@ -1,3 +1,5 @@
+//! The encoding of a vote, in the forms of all ZooKeeper releases since 3.3.
+
 use proto::jute::{Put, Reader};
 use proto::{ServerId, Zxid};
 

@@ -1,3 +1,5 @@
+//! The packet of the quorum port: its types and its encoding.
+
 use std::fmt;
 use std::sync::Arc;
 
@@ -135,8 +137,8 @@ impl QuorumPacket {
         Self::decode_next(received, limits, &mut AuthIdCache::default(), Payload::copy_from_slice)
     }
 
-    /// The same for the next record of a connection. `keep` makes a payload of a part of
-    /// `received`.
+    /// As [`QuorumPacket::decode`], for the next record of a connection. `keep` makes a payload of
+    /// a part of `received`.
     pub fn decode_next(
         received: &[u8],
         limits: Limits,

@@ -1,3 +1,5 @@
+//! The packets of SASL authentication between servers.
+
 use proto::jute::{Limits, Put, Reader};
 
 use super::{Decoded, Error};

@@ -1,3 +1,5 @@
+//! The list of active sessions with which a learner answers a PING.
+
 use proto::SessionId;
 use proto::jute::{Put, Reader};
 
