@@ -17,59 +17,35 @@
 //!          Output::ToIo ◄── apply ◄── zab::Proposals ◄── Input::LogDurable
 //! ```
 
-mod access_node;
-mod apply;
 pub mod auth;
-mod batch_capacity;
 pub mod changes;
-mod checkpoint;
-mod children_page;
 mod clickhouse;
-mod clients;
-mod container_manager;
-mod eager_acl;
+mod disk;
 mod ensemble;
-mod expiry_grace;
-mod fan_out;
-mod fence;
-mod frame;
 mod io;
-mod linearizable;
-mod local_sessions;
-mod log_batch;
-mod memory_budget;
-mod outstanding;
+mod output;
 mod peer;
-mod pending;
-mod prefetch;
-mod prep;
-mod propose;
-mod quota;
 pub mod read;
-mod repair_backoff;
-mod reply_body;
-mod send_queue;
 mod sessions;
-mod set_watches_slices;
 mod settings;
-mod snapshot_policy;
+mod write;
 
-pub use batch_capacity::take_with_capacity;
 pub use clickhouse::{Effects, reads_features};
+pub use disk::log_batch::LogBatch;
 pub use ensemble::{EnsembleSettings, NotKept, Reconfigure};
-pub use fan_out::EventCursor;
-pub use fence::{Fence, Route};
-pub use frame::Frame;
 pub use io::{
     CloseReason, ConnId, Connect, Forwarded, Input, IoBatch, IoItem, Notice, Now, Output,
     RequestBatch, Restored, Snapshot, StorageCommand,
 };
-pub use linearizable::{Admission, BarrierQueue, BarrierTicket, LinearizableReads};
-pub use log_batch::LogBatch;
-pub use memory_budget::{OUT_OF_MEMORY, PeerMemory, first_change_bytes};
+pub use output::batch_capacity::take_with_capacity;
+pub use output::fan_out::EventCursor;
+pub use output::frame::Frame;
+pub use output::send_queue::{SendQueue, SharedBytes, Splice};
 pub use peer::Peer;
-pub use quota::fits_quota;
-pub use send_queue::{SendQueue, SharedBytes, Splice};
-pub use sessions::{ExpiryBucket, SessionInfo};
-pub use set_watches_slices::{MalformedSetWatches, SetWatchesSlice, SetWatchesSlices};
+pub use read::fence::{Fence, Route};
+pub use read::linearizable::{Admission, BarrierQueue, BarrierTicket, LinearizableReads};
+pub use read::set_watches_slices::{MalformedSetWatches, SetWatchesSlice, SetWatchesSlices};
+pub use sessions::table::{ExpiryBucket, SessionInfo};
 pub use settings::{LocalSessions, Settings};
+pub use write::memory_budget::{OUT_OF_MEMORY, PeerMemory, first_change_bytes};
+pub use write::quota::fits_quota;

@@ -11,9 +11,9 @@ use proto::jute::Put;
 use proto::{ErrorCode, MultiHeader, OpCode, Request, SubRequest, Txn, TxnRecord};
 use tree::Applied;
 
-use crate::apply::{put_multi_result, put_multi_results};
 use crate::io::IoItem;
-use crate::pending::Origin;
+use crate::peer::apply::{put_multi_result, put_multi_results};
+use crate::write::pending::Origin;
 use crate::{Frame, Peer};
 
 /// What a driver cannot tell from a write of the dialect and its reply.

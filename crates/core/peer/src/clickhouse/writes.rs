@@ -8,8 +8,8 @@ use proto::path::{is_special, is_valid, parent};
 use proto::{CreateMode, CreateRequest, ErrorCode, OpCode, Stat, Txn, TxnDigest, TxnHeader, perms};
 
 use crate::auth;
-use crate::outstanding::NodeState;
-use crate::prep::Prep;
+use crate::write::outstanding::NodeState;
+use crate::write::prep::Prep;
 
 /// What a delete takes in a multi besides its path: its type and two lengths.
 const DELETE_BYTES: usize = 12;

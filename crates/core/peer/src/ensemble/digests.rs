@@ -5,7 +5,7 @@ use tree::{DataTree, NodeId};
 use zab::member::{self, Digests};
 
 use crate::Peer;
-use crate::pending::Pending;
+use crate::write::pending::Pending;
 
 /// Of the zxids that are multiples of each of these, the newest two are named. Servers that are
 /// milliseconds apart then have one in common at any write rate.

@@ -9,7 +9,7 @@ use zab::member;
 use zab::wire::ProposedTxn;
 
 use super::{NotKept, Role};
-use crate::pending::Pending;
+use crate::write::pending::Pending;
 use crate::{Output, Peer, Restored, StorageCommand};
 
 impl Peer {

@@ -12,10 +12,10 @@ use zab::wire::{ForwardedRequest, decode_touched};
 use super::session_moves::{Destination, SessionMove, SessionMoves, refusal_of};
 use super::{Ensemble, Role};
 use crate::clickhouse::decode_forwarded;
-use crate::clients::Authority;
-use crate::pending::{Origin, Pending};
-use crate::propose::{Prepared, Submission};
-use crate::sessions::Owner;
+use crate::peer::clients::Authority;
+use crate::sessions::table::Owner;
+use crate::write::pending::{Origin, Pending};
+use crate::write::propose::{Prepared, Submission};
 use crate::{ConnId, Forwarded, Peer};
 
 /// A leader's state besides its proposals.
@@ -48,7 +48,7 @@ struct Gate {
     held: VecDeque<Held>,
 }
 
-/// A request has the [`crate::sessions::Sessions::moves`] of its session when it arrived.
+/// A request has the [`crate::sessions::table::Sessions::moves`] of its session when it arrived.
 #[derive(Debug)]
 enum Held {
     Client(Forwarded, Box<[u8]>, u64),

@@ -15,10 +15,10 @@ use zab::{learner, member};
 use super::session_queues::{Asked, SessionQueues, Waiting};
 use super::touched_sessions::TouchedSessions;
 use super::{Ensemble, Role};
-use crate::apply::is_refused_as_moved;
-use crate::eager_acl;
 use crate::io::IoItem;
-use crate::pending::{Origin, Pending};
+use crate::peer::apply::is_refused_as_moved;
+use crate::write::eager_acl;
+use crate::write::pending::{Origin, Pending};
 use crate::{CloseReason, Connect, Forwarded, Peer};
 
 /// A learner's state for its clients.
@@ -242,7 +242,7 @@ impl Peer {
         let decoded = decoded.map_err(|_| ErrorCode::MarshallingError)?;
         origin.plan = self.plans.add(&decoded);
         // That leader would store it unchecked.
-        if crate::access_node::is_written_by(&decoded) && !self.leader_has_access_control() {
+        if crate::write::access_node::is_written_by(&decoded) && !self.leader_has_access_control() {
             return Err(ErrorCode::Unimplemented);
         }
         // The session's requests in flight may change its permissions.

@@ -9,7 +9,7 @@ use zab::{learner, member};
 
 use super::learning::{RevalidateOrigin, SyncOrigin};
 use super::session_moves::refusal_of;
-use crate::sessions::Owner;
+use crate::sessions::table::Owner;
 use crate::{Output, Peer};
 
 impl Peer {

@@ -10,7 +10,7 @@ use tree::DataTree;
 use zab::wire::ForwardedRequest;
 use zab::{learner, member};
 
-use crate::propose::{Prepared, Submission};
+use crate::write::propose::{Prepared, Submission};
 use crate::{ConnId, Peer};
 
 /// How many outcomes are kept for their callers.

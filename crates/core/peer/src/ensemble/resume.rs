@@ -10,8 +10,8 @@ use tree::DataTree;
 
 use super::kept_clients::NotKept;
 use super::session_queues::{Asked, Waiting};
-use crate::clients::Authority;
-use crate::pending::{Origin, Pending};
+use crate::peer::clients::Authority;
+use crate::write::pending::{Origin, Pending};
 use crate::{ConnId, Input, Notice, Peer};
 
 impl Peer {

@@ -11,9 +11,9 @@ use zab::{Epoch, ServerState, leader, learner, member};
 use super::leading::Leading;
 use super::learning::Learning;
 use super::{Ensemble, NotKept, ReadOnly, Role};
-use crate::linearizable::Waiter;
-use crate::outstanding::Outstanding;
-use crate::pending::Pending;
+use crate::read::linearizable::Waiter;
+use crate::write::outstanding::Outstanding;
+use crate::write::pending::Pending;
 use crate::{Notice, Output, Peer};
 
 impl Peer {

@@ -19,8 +19,8 @@ use zab::wire::ForwardedRequest;
 
 use super::Role;
 use super::kept_clients::NotKept;
-use crate::pending::Origin;
-use crate::propose::{Prepared, Submission};
+use crate::write::pending::Origin;
+use crate::write::propose::{Prepared, Submission};
 use crate::{CloseReason, ConnId, Peer};
 
 /// How many reconnects of one session may wait at a server. They are logged one after the other, so a

@@ -16,8 +16,8 @@ use hashbrown::HashMap;
 use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, Zxid};
 use zab::wire::ForwardedRequest;
 
-use crate::apply::is_refused_as_moved;
-use crate::pending::{Origin, Pending};
+use crate::peer::apply::is_refused_as_moved;
+use crate::write::pending::{Origin, Pending};
 
 /// The unanswered requests of a learner's clients.
 #[derive(Debug, Default)]

@@ -10,7 +10,7 @@ use zab::{leader, learner, member};
 use super::Role;
 use super::kept_clients::NotKept;
 use crate::Peer;
-use crate::pending::Pending;
+use crate::write::pending::Pending;
 
 impl Peer {
     /// Takes the next step of a transfer or a pause, if there is one.

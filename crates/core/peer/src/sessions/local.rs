@@ -6,9 +6,9 @@ use proto::jute::Reader;
 use proto::{CreateMode, ErrorCode, OpCode, Request, SessionId, SubRequest, Txn};
 use tree::DataTree;
 
-use crate::clients::Authority;
-use crate::pending::{Origin, Pending};
-use crate::propose::{Prepared, Submission};
+use crate::peer::clients::Authority;
+use crate::write::pending::{Origin, Pending};
+use crate::write::propose::{Prepared, Submission};
 use crate::{Forwarded, LocalSessions, Peer};
 
 impl Peer {

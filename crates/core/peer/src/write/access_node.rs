@@ -8,8 +8,8 @@ use rbac::{Capability, Document, Mode, Table};
 use tree::DataTree;
 use zab::member::{self, Member};
 
-use crate::outstanding::NodeState;
-use crate::prep::Prep;
+use crate::write::outstanding::NodeState;
+use crate::write::prep::Prep;
 use crate::{Notice, Peer};
 
 /// The wall clock may jump, so an expiry is looked at this often.

@@ -3,6 +3,12 @@
 //! The caller holds the tree still for the whole call, so that setting a watch is one step with
 //! the read that sets it, and the reply's zxid is the state that was read.
 
+pub(crate) mod children_page;
+pub(crate) mod fence;
+pub(crate) mod linearizable;
+pub(crate) mod reply_body;
+pub(crate) mod set_watches_slices;
+
 use std::ops::DerefMut;
 
 use proto::clickhouse::Dialect;
@@ -14,7 +20,7 @@ use proto::{
 use tree::{DataTree, NodeId, NodeRef, Watches};
 
 use crate::auth::{GrantCache, Rules};
-use crate::reply_body::Sharing;
+use crate::read::reply_body::Sharing;
 use crate::{ConnId, Frame, OUT_OF_MEMORY, Splice};
 
 /// The maximum reply to a multi read, as a multiple of `jute.maxbuffer`. A small request could
@@ -226,7 +232,7 @@ impl<'a> Read<'a> {
             Request::GetChildrenPaginated(page) => {
                 let path = self.select_tree(page.path.as_deref())?;
                 let id = self.readable_id(path, perms::READ)?;
-                if crate::children_page::put(self.tree, id, &page, self.client.limits, out)? {
+                if children_page::put(self.tree, id, &page, self.client.limits, out)? {
                     self.with_room_for(path, watches)?.add_child(path, me);
                 }
             }

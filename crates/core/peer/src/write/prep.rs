@@ -16,13 +16,13 @@ use proto::{
 use tree::{DataTree, content_bytes};
 use zab::member::Member;
 
-use crate::access_node::is_marked_create;
 use crate::auth::{self, Rules};
 use crate::clickhouse::{self, RemovalBudget};
-use crate::memory_budget::{MemoryBudget, MemoryGrowth, PeerMemory, Write};
-use crate::outstanding::{NodeState, Outstanding};
-use crate::quota::{self, Growth};
-use crate::sessions::{Owner, Sessions};
+use crate::sessions::table::{Owner, Sessions};
+use crate::write::access_node::is_marked_create;
+use crate::write::memory_budget::{MemoryBudget, MemoryGrowth, PeerMemory, Write};
+use crate::write::outstanding::{NodeState, Outstanding};
+use crate::write::quota::{self, Growth};
 use crate::{LocalSessions, Notice, Settings};
 
 /// Above the memory limit an ephemeral may still grow to this size.

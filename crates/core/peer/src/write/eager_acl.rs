@@ -21,7 +21,7 @@ pub(crate) fn check(
     mut budget_bytes: usize,
 ) -> Result<(), ErrorCode> {
     let (path, wanted) = match request {
-        _ if crate::access_node::is_written_by(request) => (None, 0),
+        _ if crate::write::access_node::is_written_by(request) => (None, 0),
         Request::Create(CreateRequest {
             op: OpCode::Create | OpCode::Create2, path, acl, ..
         }) => {

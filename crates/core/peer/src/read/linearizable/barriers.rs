@@ -11,8 +11,8 @@ use zab::leader::{self, LearnerId};
 use zab::wire::ForwardedRequest;
 use zab::{learner, member};
 
-use crate::clients::Authority;
-use crate::pending::Pending;
+use crate::peer::clients::Authority;
+use crate::write::pending::Pending;
 use crate::{IoItem, Notice, Peer};
 
 /// Who waits for a barrier.

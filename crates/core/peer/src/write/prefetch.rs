@@ -7,7 +7,7 @@ use tree::DataTree;
 use zab::wire::FromLearner;
 use zab::{ServerState, leader, member};
 
-use crate::pending::Pending;
+use crate::write::pending::Pending;
 use crate::{Input, Peer};
 
 /// More nodes would evict the first ones from the CPU cache before they are used.

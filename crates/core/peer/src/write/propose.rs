@@ -9,10 +9,10 @@ use zab::{leader, member};
 
 use crate::Peer;
 use crate::clickhouse::RemovalBudget;
-use crate::memory_budget::MemoryGrowth;
-use crate::pending::{Origin, Pending};
-use crate::prep::Prep;
-use crate::sessions::Owner;
+use crate::sessions::table::Owner;
+use crate::write::memory_budget::MemoryGrowth;
+use crate::write::pending::{Origin, Pending};
+use crate::write::prep::Prep;
 
 /// A request that is to be given a zxid.
 pub(crate) struct Submission<'a> {

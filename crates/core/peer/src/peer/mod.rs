@@ -1,3 +1,6 @@
+pub(crate) mod apply;
+pub(crate) mod clients;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -9,20 +12,20 @@ use zab::{Proposals, ReplayLimits, ServerState, Timeline};
 
 use crate::auth::{Rules, Writers};
 use crate::changes::Recorder;
-use crate::checkpoint::Checkpoints;
-use crate::container_manager::ContainerManager;
+use crate::disk::checkpoint::Checkpoints;
+use crate::disk::log_batch::LogBatch;
+use crate::disk::snapshot_policy::SnapshotPolicy;
 use crate::ensemble::{Ensemble, EnsembleSettings};
-use crate::expiry_grace::ExpiryGrace;
-use crate::fan_out::FanOut;
 use crate::io::{Input, IoBatch, Notice, Now, Output, Restored, Snapshot};
-use crate::linearizable::{ReadBarriers, Waiter};
-use crate::log_batch::LogBatch;
-use crate::memory_budget::{MemoryBudget, PeerMemory};
-use crate::outstanding::Outstanding;
-use crate::pending::Pending;
-use crate::prefetch::prefetch_for_apply;
-use crate::sessions::{ExpiryBucket, SessionInfo, Sessions};
-use crate::snapshot_policy::SnapshotPolicy;
+use crate::output::fan_out::FanOut;
+use crate::read::linearizable::{ReadBarriers, Waiter};
+use crate::sessions::expiry_grace::ExpiryGrace;
+use crate::sessions::table::{ExpiryBucket, SessionInfo, Sessions};
+use crate::write::container_manager::ContainerManager;
+use crate::write::memory_budget::{MemoryBudget, PeerMemory};
+use crate::write::outstanding::Outstanding;
+use crate::write::pending::Pending;
+use crate::write::prefetch::prefetch_for_apply;
 use crate::{LocalSessions, Settings};
 
 /// The work that is done before the replies are flushed, see [`Pending::cost`].

@@ -1,5 +1,5 @@
 use crate::Settings;
-use crate::repair_backoff::RepairBackoff;
+use crate::disk::repair_backoff::RepairBackoff;
 
 /// The cooldown between snapshots ends after this many times `snapCount` transactions.
 const COOLDOWN_FACTOR_MAX: u64 = 10;

@@ -8,12 +8,12 @@ use tree::DataTree;
 use zab::Epoch;
 use zab::member::Member;
 
-use crate::eager_acl;
 use crate::ensemble::{Destination, Role, SessionMove};
 use crate::io::IoItem;
-use crate::pending::{Origin, Pending};
-use crate::propose::{Prepared, Submission};
-use crate::sessions::{Due, Owner};
+use crate::sessions::table::{Due, Owner};
+use crate::write::eager_acl;
+use crate::write::pending::{Origin, Pending};
+use crate::write::propose::{Prepared, Submission};
 use crate::{CloseReason, ConnId, Connect, Forwarded, LocalSessions, Notice, Peer, Settings};
 
 /// The server that orders client requests.

@@ -7,8 +7,8 @@ use proto::{
 use tree::{Applied, DataTree, Event, Watches};
 
 use crate::io::IoItem;
-use crate::pending::{Origin, Pending};
 use crate::read::{self, put_multi_error};
+use crate::write::pending::{Origin, Pending};
 use crate::{CloseReason, ConnId, Frame, IoBatch, Notice, Peer, Splice};
 
 /// Up to this number the watchers of an event are counted exactly.

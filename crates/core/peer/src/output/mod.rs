@@ -1,0 +1,6 @@
+//! What goes to clients: frames, watch events, and the queues that hold them until they are sent.
+
+pub(crate) mod batch_capacity;
+pub(crate) mod fan_out;
+pub(crate) mod frame;
+pub(crate) mod send_queue;
