@@ -72,6 +72,13 @@ pub struct Settings {
     pub linearizable_reads: LinearizableReads,
 }
 
+impl Settings {
+    /// The session timeout that a client gets when it asks for `wanted_ms`.
+    pub(crate) fn negotiate_timeout(&self, wanted_ms: i32) -> i32 {
+        wanted_ms.max(self.session_timeout_min_ms).min(self.session_timeout_max_ms)
+    }
+}
+
 impl Default for Settings {
     fn default() -> Self {
         Settings {

@@ -8,6 +8,7 @@ mod index;
 mod ip;
 mod permissions;
 mod sasl;
+mod table_tracker;
 mod writers;
 mod x509;
 
@@ -22,6 +23,7 @@ pub use grant_cache::GrantCache;
 pub use identities::identities;
 pub use permissions::is_everybody;
 pub use sasl::{Sasl, is_valid as is_sasl_name};
+pub(crate) use table_tracker::TableTracker;
 pub(crate) use writers::Writers;
 pub use x509::X509;
 

@@ -4,7 +4,6 @@ use proto::{Data, Txn, TxnRecord, Writer, Zxid};
 use tree::DataTree;
 
 use super::{Change, Restriction, resolve};
-use crate::Peer;
 
 /// A batch ends at about this size, so that a reader who holds one holds little.
 const BATCH_BYTES: usize = 256 << 10;
@@ -39,6 +38,15 @@ pub(crate) struct Recorder {
 }
 
 impl Recorder {
+    pub(crate) fn set_on(&mut self, is_on: bool) {
+        self.is_on = is_on;
+    }
+
+    /// Takes what was recorded since the last call, in order.
+    pub(crate) fn take(&mut self) -> impl Iterator<Item = AppliedTxns> {
+        self.batches.drain(..)
+    }
+
     /// Called before `record` is applied to `tree`.
     pub(crate) fn record(&mut self, record: &TxnRecord, tree: &DataTree) {
         if !self.is_on {
@@ -50,7 +58,7 @@ impl Recorder {
             let changes = Vec::with_capacity(1);
             self.batches.push(AppliedTxns { records, changes, bytes: 0 });
         }
-        let Some(batch) = self.batches.last_mut() else { return };
+        let batch = self.batches.last_mut().expect("a batch was begun above");
         let first = batch.changes.len();
         resolve(record, tree, &mut batch.changes);
         let change_bytes = |change: &Change| {
@@ -90,25 +98,5 @@ fn heap_bytes(txn: &Txn) -> usize {
         }
         Txn::Multi(parts) => parts.iter().map(|part| size_of::<Txn>() + heap_bytes(part)).sum(),
         Txn::CreateSession { .. } | Txn::Error { .. } => 0,
-    }
-}
-
-impl Peer {
-    /// Sets whether [`Peer::apply`] keeps what it applies for [`Peer::take_applied`].
-    pub fn record_applied(&mut self, is_on: bool) {
-        self.recorder.is_on = is_on;
-    }
-
-    /// What was recorded since the last call, in order.
-    pub fn take_applied(&mut self) -> impl Iterator<Item = AppliedTxns> {
-        self.recorder.batches.drain(..)
-    }
-
-    /// How far the history reaches.
-    pub fn commit_state(&self, tree: &DataTree) -> CommitState {
-        let applied = tree.last_processed();
-        // A standalone server applies only what is durable.
-        let durable = self.ensemble.as_ref().map_or(applied, |ensemble| ensemble.durable);
-        CommitState { is_serving: self.is_tree_decided(), applied, durable }
     }
 }

@@ -11,10 +11,8 @@ use proto::jute::Put;
 use proto::{ErrorCode, MultiHeader, OpCode, Request, SubRequest, Txn, TxnRecord};
 use tree::Applied;
 
-use crate::io::IoItem;
-use crate::peer::apply::{put_multi_result, put_multi_results};
+use crate::output::results::{put_multi_result, put_multi_results};
 use crate::write::pending::Origin;
-use crate::{Frame, Peer};
 
 /// What a driver cannot tell from a write of the dialect and its reply.
 #[derive(Debug)]
@@ -30,6 +28,13 @@ pub enum Effects {
     LeaderLacksDialect,
 }
 
+/// The reply to a write of the dialect.
+pub(crate) struct Reply {
+    pub(crate) err: ErrorCode,
+    pub(crate) body: Vec<u8>,
+    pub(crate) effects: Option<Effects>,
+}
+
 /// Identifies an entry of [`Plans`].
 pub(crate) type PlanId = NonZeroU64;
 
@@ -40,44 +45,47 @@ pub(crate) struct Plans {
     count: u64,
 }
 
-/// An operation of the dialect with its path; `None` for one of ZooKeeper's.
-type Step = Option<(OpCode, Box<str>)>;
+/// One operation of a write.
+#[derive(Debug)]
+pub(crate) enum Step {
+    ZooKeeper,
+    ClickHouse { op: OpCode, path: Box<str> },
+}
 
 impl Plans {
     /// Remembers a write; `None` unless it uses the dialect.
     pub(crate) fn add(&mut self, request: &Request<'_>) -> Option<PlanId> {
+        if !request.is_clickhouse_write() {
+            return None;
+        }
         let step = |part: &SubRequest<'_>| match part {
-            SubRequest::ClickHouse(operation) => Some((operation.op(), operation.path().into())),
-            _ => None,
+            SubRequest::ClickHouse(operation) => {
+                Step::ClickHouse { op: operation.op(), path: operation.path().into() }
+            }
+            _ => Step::ZooKeeper,
         };
         let steps = match request {
-            _ if !request.is_clickhouse_write() => return None,
-            Request::ClickHouse(operation) => vec![Some((operation.op(), operation.path().into()))],
+            Request::ClickHouse(operation) => {
+                vec![Step::ClickHouse { op: operation.op(), path: operation.path().into() }]
+            }
             Request::Multi(multi) => multi.parts.iter().map(step).collect(),
             _ => return None,
         };
         self.count += 1;
-        let id = PlanId::new(self.count)?;
+        let id = PlanId::new(self.count).expect("the count was just raised");
         self.by_id.insert(id, steps);
         Some(id)
     }
 
-    /// Forgets the request of `origin`, which is being answered.
-    pub(crate) fn remove(&mut self, origin: &Origin) -> Option<Vec<Step>> {
-        self.by_id.remove(&origin.plan?)
-    }
-}
-
-impl Peer {
-    /// Answers a write of the dialect whose transaction had the result `err`.
-    pub(crate) fn answer_clickhouse(
+    /// Makes the reply to a write of the dialect whose transaction had the result `err`.
+    pub(crate) fn reply(
         &mut self,
         origin: &Origin,
         record: &TxnRecord,
         applied: &Applied,
         mut err: ErrorCode,
-    ) {
-        let steps = self.plans.remove(origin).unwrap_or_default();
+    ) -> Reply {
+        let steps = self.remove(origin).unwrap_or_default();
         let mut body = Vec::new();
         let effects = match err {
             // Only such a leader gives this error, see `Prepared::unreadable_error`.
@@ -95,17 +103,12 @@ impl Peer {
             }
             _ => None,
         };
-        let zxid = record.header.zxid;
-        self.reply(origin, false, |out| {
-            let mut frame = Frame::reply(out, origin.xid, zxid, err);
-            frame.body().append(&mut body);
-            frame.end();
-            zxid
-        });
-        let items = &mut self.to_io[usize::from(origin.conn.io())].items;
-        if let Some(IoItem::Reply { effects: slot, .. }) = items.last_mut() {
-            *slot = effects.map(Box::new);
-        }
+        Reply { err, body, effects }
+    }
+
+    /// Forgets the request of `origin`, which is being answered.
+    pub(crate) fn remove(&mut self, origin: &Origin) -> Option<Vec<Step>> {
+        self.by_id.remove(&origin.plan?)
     }
 }
 
@@ -124,7 +127,7 @@ fn put_results(
     let mut results = results.iter().peekable();
     let mut descendants = Vec::new();
     for step in steps {
-        if let Some((OpCode::RemoveRecursive, top)) = step {
+        if let Step::ClickHouse { op: OpCode::RemoveRecursive, path: top } = step {
             let is_descendant = |result: &&Applied| {
                 result.op == OpCode::Delete.code() && result.path.as_deref() != Some(top)
             };
@@ -133,7 +136,7 @@ fn put_results(
             }
         }
         let Some(result) = results.next() else { break };
-        let Some((step_op, asked)) = step else {
+        let Step::ClickHouse { op: step_op, path: asked } = step else {
             put_multi_result(result, out);
             continue;
         };

@@ -5,30 +5,46 @@ use proto::Zxid;
 /// The delay between a write and its checkpoint, and the shortest interval between two.
 const CHECKPOINT_DELAY_MS: i64 = 500;
 
+/// Schedules a checkpoint after the history has grown.
 #[derive(Debug, Default)]
 pub(crate) struct Checkpoints {
     /// The last zxid that the disk has reported durable since the start.
-    pub(crate) durable: Zxid,
-    /// What was durable and committed at the last one.
-    recorded: (Zxid, Zxid),
+    durable: Zxid,
+    /// The position at the last checkpoint.
+    recorded: Position,
     due_ms: Option<i64>,
+    is_due: bool,
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Position {
+    durable: Zxid,
+    committed: Zxid,
 }
 
 impl Checkpoints {
-    pub(crate) fn due_ms(&self) -> Option<i64> {
-        self.due_ms
+    pub(crate) fn log_durable(&mut self, upto: Zxid) {
+        self.durable = upto;
     }
 
-    /// Whether one is to be made now.
-    pub(crate) fn poll(&mut self, now_ms: i64, committed: Zxid) -> bool {
-        let position = (self.durable, committed);
+    /// Makes a checkpoint due if its time has come, or schedules one if the position has changed.
+    pub(crate) fn update(&mut self, now_ms: i64, committed: Zxid) {
+        let position = Position { durable: self.durable, committed };
         if self.due_ms.take_if(|due_ms| *due_ms <= now_ms).is_some() {
             self.recorded = position;
-            return true;
-        }
-        if position != self.recorded {
+            self.is_due = true;
+        } else if position != self.recorded {
             self.due_ms.get_or_insert(now_ms + CHECKPOINT_DELAY_MS);
         }
-        false
+    }
+
+    /// Returns true once for each checkpoint that the driver has to write.
+    pub(crate) fn take_due(&mut self) -> bool {
+        std::mem::take(&mut self.is_due)
+    }
+
+    /// When [`Checkpoints::update`] has to be called at the latest.
+    pub(crate) fn due_ms(&self) -> Option<i64> {
+        self.due_ms
     }
 }

@@ -2,5 +2,6 @@
 
 pub(crate) mod checkpoint;
 pub(crate) mod log_batch;
-pub(crate) mod repair_backoff;
+mod repair_backoff;
 pub(crate) mod snapshot_policy;
+pub(crate) mod stored_history;

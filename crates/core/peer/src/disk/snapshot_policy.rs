@@ -1,5 +1,8 @@
-use crate::Settings;
+use tree::{DataTree, EndedSnapshot};
+
 use crate::disk::repair_backoff::RepairBackoff;
+use crate::sessions::table::Sessions;
+use crate::{Output, Settings, Snapshot};
 
 /// The cooldown between snapshots ends after this many times `snapCount` transactions.
 const COOLDOWN_FACTOR_MAX: u64 = 10;
@@ -12,12 +15,17 @@ const COOLDOWN_FACTOR_MAX: u64 = 10;
 #[derive(Debug)]
 pub(crate) struct SnapshotPolicy {
     random: u64,
-    pub(crate) now_ms: i64,
+    now_ms: i64,
     started_ms: i64,
     cooldown_until_ms: i64,
     running: bool,
-    pub(crate) ended: bool,
-    pub(crate) wanted: bool,
+    ended: bool,
+    /// Whether a snapshot is wanted, however little was logged.
+    wanted: bool,
+    /// The snapshot that the driver has yet to be told to write.
+    to_write: Option<Snapshot>,
+    /// What the tree kept for the last snapshot, until the driver takes it to free it.
+    to_free: Option<EndedSnapshot>,
     repair_backoff: RepairBackoff,
     txns: u64,
     bytes: u64,
@@ -37,6 +45,8 @@ impl SnapshotPolicy {
             running: false,
             ended: false,
             wanted: false,
+            to_write: None,
+            to_free: None,
             repair_backoff: RepairBackoff::new(),
             txns: 0,
             bytes: 0,
@@ -49,6 +59,28 @@ impl SnapshotPolicy {
         policy
     }
 
+    pub(crate) fn set_time(&mut self, now_ms: i64) {
+        self.now_ms = now_ms;
+    }
+
+    /// Asks for a snapshot as soon as none is running.
+    pub(crate) fn want(&mut self) {
+        self.wanted = true;
+    }
+
+    /// Notes that the driver has finished or given up the running snapshot.
+    pub(crate) fn writing_ended(&mut self) {
+        self.ended = true;
+    }
+
+    pub(crate) fn poll_output(&mut self) -> Option<Output> {
+        if let Some(snapshot) = self.to_write.take() {
+            return Some(Output::Snapshot(snapshot));
+        }
+        self.to_free.take().map(Output::SnapshotEnded)
+    }
+
+    /// Counts a logged transaction of this size.
     pub(crate) fn logged(&mut self, bytes: usize) {
         self.txns += 1;
         self.bytes += bytes as u64;
@@ -61,9 +93,14 @@ impl SnapshotPolicy {
         }
     }
 
-    /// Whether there is something to do about snapshots.
-    pub(crate) fn due(&self) -> bool {
-        self.ended || (!self.running && self.wants_start())
+    /// Whether [`SnapshotPolicy::finish`] is due.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.ended
+    }
+
+    /// Whether [`SnapshotPolicy::start`] is due.
+    pub(crate) fn is_due(&self) -> bool {
+        !self.running && self.wants_start()
     }
 
     fn wants_start(&self) -> bool {
@@ -77,25 +114,27 @@ impl SnapshotPolicy {
             && self.txns < self.snap_count.saturating_mul(COOLDOWN_FACTOR_MAX)
     }
 
-    /// The snapshot that was being taken is finished or given up.
-    pub(crate) fn finish(&mut self) {
+    /// Releases the tree's point-in-time view, and begins the cooldown.
+    pub(crate) fn finish(&mut self, tree: &mut DataTree) {
+        self.to_free = Some(tree.end_snapshot());
+        self.ended = false;
         self.running = false;
         let took_ms = self.now_ms - self.started_ms;
         self.cooldown_until_ms = self.now_ms + 9 * took_ms;
     }
 
-    /// Whether to start one now; then the counts begin anew.
-    pub(crate) fn start(&mut self) -> bool {
-        if self.running || !self.wants_start() {
-            return false;
-        }
+    /// Begins a snapshot of the tree and the sessions, and counts towards the next one anew.
+    pub(crate) fn start(&mut self, tree: &mut DataTree, sessions: &Sessions) {
+        assert!(!self.running, "one snapshot is written at a time");
         self.running = true;
         self.started_ms = self.now_ms;
         self.wanted = false;
         self.txns = 0;
         self.bytes = 0;
         self.draw();
-        true
+        if let Some(plan) = tree.begin_snapshot() {
+            self.to_write = Some(Snapshot { plan, sessions: sessions.committed() });
+        }
     }
 
     /// Half of the limit and a random half of it, so that servers do not snapshot at once.

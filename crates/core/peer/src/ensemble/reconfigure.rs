@@ -6,21 +6,20 @@ use std::sync::Arc;
 
 use proto::jute::Put;
 use proto::{ErrorCode, Id, OpCode, Reconfig, Request, SessionId, Txn, TxnRecord};
-use tree::DataTree;
 use zab::wire::ForwardedRequest;
-use zab::{learner, member};
 
-use crate::write::propose::{Prepared, Submission};
-use crate::{ConnId, Peer};
+use crate::Input;
+use crate::write::submission::{Prepared, Submission};
 
 /// How many outcomes are kept for their callers.
 const OUTCOMES_MAX: usize = 16;
+
 const RECONFIG_XID: i32 = 1;
 
 /// An incremental change of the server list.
 #[derive(Debug)]
 pub struct Reconfigure {
-    /// Names the outcome, see [`Peer::reconfigure_outcome`].
+    /// Names the outcome, see [`crate::Peer::reconfigure_outcome`].
     pub token: u64,
     /// The request.
     pub change: Reconfig<'static>,
@@ -28,21 +27,38 @@ pub struct Reconfigure {
     pub ids: Arc<[Id]>,
 }
 
-/// The changes that were asked for here.
+/// The changes of the server list that were asked for at this server, and their outcomes.
 #[derive(Debug, Default)]
-pub(super) struct Changes {
-    running: Vec<(SessionId, u64)>,
-    outcomes: VecDeque<(u64, ErrorCode)>,
+pub(crate) struct Reconfigurations {
+    running: Vec<Running>,
+    /// The newest comes first.
+    outcomes: VecDeque<Outcome>,
 }
 
-impl Changes {
-    /// Notes the outcome if the transaction is one.
-    pub(super) fn applied(&mut self, record: &TxnRecord) {
-        let is_it = |(session, _): &(SessionId, u64)| {
-            *session == record.header.client_id && record.header.cxid == RECONFIG_XID
+#[derive(Debug)]
+struct Running {
+    session: SessionId,
+    token: u64,
+}
+
+#[derive(Debug)]
+struct Outcome {
+    token: u64,
+    code: ErrorCode,
+}
+
+impl Reconfigurations {
+    pub(crate) fn begin(&mut self, session: SessionId, token: u64) {
+        self.running.push(Running { session, token });
+    }
+
+    /// Notes the outcome if `record` is the transaction of a running change.
+    pub(crate) fn applied(&mut self, record: &TxnRecord) {
+        let is_answered = |running: &Running| {
+            running.session == record.header.client_id && record.header.cxid == RECONFIG_XID
         };
-        let Some(at) = self.running.iter().position(is_it) else { return };
-        let (_, token) = self.running.swap_remove(at);
+        let Some(at) = self.running.iter().position(is_answered) else { return };
+        let token = self.running.swap_remove(at).token;
         let code = match record.txn {
             Txn::Error { code } => ErrorCode::from_code(code).unwrap_or(ErrorCode::SystemError),
             _ => ErrorCode::Ok,
@@ -50,81 +66,69 @@ impl Changes {
         self.finish(token, code);
     }
 
-    pub(super) fn role_ended(&mut self) {
-        for (_, token) in std::mem::take(&mut self.running) {
-            self.finish(token, ErrorCode::ConnectionLoss);
+    /// Ends a change for which there is no leader.
+    pub(crate) fn fail(&mut self, token: u64) {
+        self.finish(token, ErrorCode::ConnectionLoss);
+    }
+
+    /// Ends the changes among inputs that are dropped for lack of a leader.
+    pub(crate) fn fail_among(&mut self, dropped: &[Input]) {
+        for input in dropped {
+            if let Input::Reconfigure(request) = input {
+                self.fail(request.token);
+            }
         }
+    }
+
+    pub(crate) fn role_ended(&mut self) {
+        for running in std::mem::take(&mut self.running) {
+            self.fail(running.token);
+        }
+    }
+
+    pub(crate) fn outcome(&self, token: u64) -> Option<ErrorCode> {
+        self.outcomes.iter().find(|outcome| outcome.token == token).map(|outcome| outcome.code)
     }
 
     fn finish(&mut self, token: u64, code: ErrorCode) {
         self.outcomes.truncate(OUTCOMES_MAX - 1);
-        self.outcomes.push_front((token, code));
+        self.outcomes.push_front(Outcome { token, code });
     }
 }
 
-impl Peer {
-    /// The result of [`crate::Input::Reconfigure`], once there is one.
-    pub fn reconfigure_outcome(&self, token: u64) -> Option<ErrorCode> {
-        let outcomes = &self.ensemble.as_ref()?.changes.outcomes;
-        outcomes.iter().find(|(known, _)| *known == token).map(|(_, code)| *code)
-    }
+/// What a leader proposes for a change: it opens `session`, reconfigures, and closes it.
+pub(crate) fn submissions<'a>(
+    session: SessionId,
+    timeout_ms: i32,
+    change: Reconfig<'a>,
+    ids: &'a [Id],
+) -> [Submission<'a>; 3] {
+    let step = |cxid, what| Submission { cxid, ids, ..Submission::by_server(session, what) };
+    [
+        step(RECONFIG_XID - 1, Prepared::Txn(Txn::CreateSession { timeout_ms })),
+        step(RECONFIG_XID, Prepared::Request(Request::Reconfig(change))),
+        step(RECONFIG_XID + 1, Prepared::Request(Request::CloseSession)),
+    ]
+}
 
-    /// Ends a request for which there is no leader.
-    pub(super) fn fail_reconfigure(&mut self, request: &Reconfigure) {
-        if let Some(ensemble) = &mut self.ensemble {
-            ensemble.changes.finish(request.token, ErrorCode::ConnectionLoss);
-        }
+/// The steps of [`submissions`] as the requests that a learner forwards.
+pub(crate) fn requests(
+    session: SessionId,
+    timeout_ms: i32,
+    change: &Reconfig<'_>,
+    ids: &Arc<[Id]>,
+) -> [ForwardedRequest; 3] {
+    let mut body = Vec::new();
+    for text in [&change.joining, &change.leaving, &change.new_members] {
+        body.put_string(text.as_deref());
     }
-
-    pub(crate) fn reconfigure(&mut self, request: Reconfigure, tree: &DataTree) {
-        let Reconfigure { token, change, ids } = request;
-        let Some(ensemble) = &mut self.ensemble else { return };
-        if !ensemble.is_serving() {
-            return ensemble.changes.finish(token, ErrorCode::ConnectionLoss);
-        }
-        let timeout_ms = self.settings.session_timeout_max_ms;
-        let now_ms = self.now.monotonic_ms;
-        let no_conn = ConnId(u64::MAX);
-        let session = self.sessions.open(timeout_ms, no_conn, now_ms);
-        self.sessions.disconnect(session, no_conn, now_ms);
-        ensemble.changes.running.push((session, token));
-        if self.leading().is_none() {
-            return self.forward_reconfig(session, timeout_ms, &change, &ids);
-        }
-        let steps = [
-            Prepared::Txn(Txn::CreateSession { timeout_ms }),
-            Prepared::Request(Request::Reconfig(change)),
-            Prepared::Request(Request::CloseSession),
-        ];
-        for (cxid, what) in (RECONFIG_XID - 1..).zip(steps) {
-            self.propose(
-                tree,
-                Submission { cxid, ids: &ids, ..Submission::by_server(session, what) },
-            );
-        }
-        self.sessions.set_closing(session);
-    }
-
-    fn forward_reconfig(
-        &mut self,
-        session: SessionId,
-        timeout_ms: i32,
-        change: &Reconfig<'_>,
-        ids: &Arc<[Id]>,
-    ) {
-        let mut body = Vec::new();
-        for text in [&change.joining, &change.leaving, &change.new_members] {
-            body.put_string(text.as_deref());
-        }
-        body.put_i64(change.current_config);
-        let steps: [(OpCode, &[u8]); 3] = [
-            (OpCode::CreateSession, &timeout_ms.to_be_bytes()),
-            (OpCode::Reconfig, &body),
-            (OpCode::CloseSession, &[]),
-        ];
-        for (cxid, (op, body)) in (RECONFIG_XID - 1..).zip(steps) {
-            let request = ForwardedRequest::new(session, cxid, op.code(), body, Some(ids.clone()));
-            self.feed(member::Input::Learner(learner::Input::Forward(request)));
-        }
-    }
+    body.put_i64(change.current_config);
+    let step = |cxid, op: OpCode, body: &[u8]| {
+        ForwardedRequest::new(session, cxid, op.code(), body, Some(ids.clone()))
+    };
+    [
+        step(RECONFIG_XID - 1, OpCode::CreateSession, &timeout_ms.to_be_bytes()),
+        step(RECONFIG_XID, OpCode::Reconfig, &body),
+        step(RECONFIG_XID + 1, OpCode::CloseSession, &[]),
+    ]
 }

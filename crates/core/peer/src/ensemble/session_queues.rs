@@ -16,21 +16,21 @@ use hashbrown::HashMap;
 use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, Zxid};
 use zab::wire::ForwardedRequest;
 
-use crate::peer::apply::is_refused_as_moved;
+use super::session_moves::is_refused_as_moved;
 use crate::write::pending::{Origin, Pending};
 
 /// The unanswered requests of a learner's clients.
 #[derive(Debug, Default)]
-pub(super) struct SessionQueues {
+pub(crate) struct SessionQueues {
     /// Requests in the order of their session, from the first that waits for the leader on.
     waiting: HashMap<SessionId, VecDeque<Waiting>, FixedState>,
     /// Requests to answer as soon as the tree is available.
-    pub(super) due: VecDeque<Pending>,
+    due: VecDeque<Pending>,
 }
 
 /// A queued request.
 #[derive(Debug)]
-pub(super) enum Waiting {
+pub(crate) enum Waiting {
     /// Forwarded to the leader.
     Leader(Asked),
     /// The leader is asked to upgrade the local session.
@@ -43,32 +43,42 @@ pub(super) enum Waiting {
 
 /// A request that was forwarded to the leader.
 #[derive(Debug)]
-pub(super) struct Asked {
-    pub(super) origin: Origin,
+pub(crate) struct Asked {
+    pub(crate) origin: Origin,
     /// Kept for the next leader, in case this one does not commit it.
-    pub(super) request: ForwardedRequest,
+    pub(crate) request: ForwardedRequest,
     /// The last zxid received before forwarding. The result is newer: an older transaction with
     /// this xid belongs to an earlier connection of the session, perhaps to another server.
-    pub(super) behind: Zxid,
+    pub(crate) behind: Zxid,
 }
 
 impl SessionQueues {
     /// Whether no request waits for the leader or for the tree.
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.waiting.is_empty() && self.due.is_empty()
     }
 
+    /// Whether [`SessionQueues::pop_due`] has a request.
+    pub(crate) fn has_due(&self) -> bool {
+        !self.due.is_empty()
+    }
+
+    /// Takes the next request that waits only for the tree.
+    pub(crate) fn pop_due(&mut self) -> Option<Pending> {
+        self.due.pop_front()
+    }
+
     /// Whether a request of the session waits for the leader.
-    pub(super) fn waits(&self, session: SessionId) -> bool {
+    pub(crate) fn waits(&self, session: SessionId) -> bool {
         self.waiting.contains_key(&session)
     }
 
-    pub(super) fn push_forwarded(&mut self, session: SessionId, forwarded: Waiting) {
+    pub(crate) fn push_forwarded(&mut self, session: SessionId, forwarded: Waiting) {
         self.waiting.entry(session).or_default().push_back(forwarded);
     }
 
     /// Queues a local request behind the session's forwarded ones.
-    pub(super) fn push_local(&mut self, session: SessionId, pending: Pending) {
+    pub(crate) fn push_local(&mut self, session: SessionId, pending: Pending) {
         match self.waiting.get_mut(&session) {
             Some(queue) => queue.push_back(Waiting::Here(pending)),
             None => self.due.push_back(pending),
@@ -79,15 +89,17 @@ impl SessionQueues {
     ///
     /// A leader answers a sync before it commits a later request, so the search ends at an
     /// unanswered sync. `is_paused` means that those answers were lost with the leader.
-    pub(super) fn answered(&mut self, record: &TxnRecord, is_paused: bool) -> Option<Origin> {
+    pub(crate) fn answered(&mut self, record: &TxnRecord, is_paused: bool) -> Option<Origin> {
         let queue = self.waiting.get_mut(&record.header.client_id)?;
-        let is_it = |waiting: &Waiting| match waiting {
+        let is_answered = |waiting: &Waiting| match waiting {
             Waiting::Leader(asked) => asked.is_answered_by(record),
             Waiting::Upgrade => matches!(record.txn, Txn::CreateSession { .. }),
             Waiting::ReconnectSync | Waiting::Here(_) => false,
         };
-        let at =
-            queue.iter().take_while(|waiting| is_paused || !waiting.is_sync()).position(is_it)?;
+        let at = queue
+            .iter()
+            .take_while(|waiting| is_paused || !waiting.is_sync())
+            .position(is_answered)?;
         // The refusal may be another connection's, so it says nothing about earlier requests.
         if at > 0 && is_refused_as_moved(&record.txn) {
             return None;
@@ -109,7 +121,7 @@ impl SessionQueues {
     }
 
     /// The oldest sync of the session is done.
-    pub(super) fn synced(&mut self, session: SessionId) {
+    pub(crate) fn synced(&mut self, session: SessionId) {
         let Some(queue) = self.waiting.get_mut(&session) else { return };
         let Some(at) = queue.iter().position(Waiting::is_sync) else { return };
         if let Waiting::Leader(asked) = &queue[at] {
@@ -122,7 +134,7 @@ impl SessionQueues {
     }
 
     /// What may be answered now that a request of the session was.
-    pub(super) fn release(&mut self, session: SessionId) {
+    pub(crate) fn release(&mut self, session: SessionId) {
         let Some(queue) = self.waiting.get_mut(&session) else { return };
         while let Some(Waiting::Here(pending)) =
             queue.pop_front_if(|waiting| matches!(waiting, Waiting::Here(_)))
@@ -135,14 +147,24 @@ impl SessionQueues {
     }
 
     /// Takes all that waits for the leader, by session.
-    pub(super) fn take_waiting(&mut self) -> Vec<(SessionId, VecDeque<Waiting>)> {
+    pub(crate) fn take_waiting(&mut self) -> Vec<(SessionId, VecDeque<Waiting>)> {
         let mut queues: Vec<_> = self.waiting.drain().collect();
         queues.sort_unstable_by_key(|(session, _)| *session);
         queues
     }
 
+    pub(crate) fn assert_invariants(&self) {
+        for queue in self.waiting.values() {
+            let first = queue.front().expect("an empty queue is removed");
+            assert!(
+                !matches!(first, Waiting::Here(_)),
+                "a read waits only for a forwarded request"
+            );
+        }
+    }
+
     /// Takes time in proportion to the number of requests.
-    pub(super) fn memory_bytes(&self) -> usize {
+    pub(crate) fn memory_bytes(&self) -> usize {
         let body_bytes = |waiting: &Waiting| match waiting {
             Waiting::Leader(asked) => asked.request.body().len(),
             Waiting::Here(Pending::Read { body, .. }) => body.len(),

@@ -259,7 +259,7 @@ impl EventCursor {
 
 /// Drops `count` events of the earliest list, and restores the order.
 fn advance(lists: &mut SmallVec<[List; 2]>, batch: &EventBatch, count: u32) {
-    let Some((list, later)) = lists.split_last_mut() else { return };
+    let (list, later) = lists.split_last_mut().expect("the caller has found a list");
     list.start += count;
     if list.start == list.end {
         lists.pop();

@@ -3,4 +3,6 @@
 pub(crate) mod batch_capacity;
 pub(crate) mod fan_out;
 pub(crate) mod frame;
+pub(crate) mod outbox;
+pub(crate) mod results;
 pub(crate) mod send_queue;

@@ -1,49 +1,59 @@
-//! Applying what is committed, and the replies that come of it.
+//! Wires up what follows a commit: the change of the tree, replies, read barriers and snapshots.
 
-use proto::jute::{Put, Reader};
-use proto::{
-    ConnectResponse, ErrorCode, Id, MultiHeader, OpCode, Request, Txn, TxnRecord, Zxid, planted,
-};
-use tree::{Applied, DataTree, Event, Watches};
+use proto::{Id, OpCode, SessionId, Txn, TxnRecord, Zxid, planted};
+use tree::{Applied, DataTree, Watches};
+use zab::{leader, learner, member};
 
-use crate::io::IoItem;
-use crate::read::{self, put_multi_error};
+use super::{Authority, Peer};
+use crate::ensemble::Role;
+use crate::ensemble::learning::Learning;
+use crate::ensemble::session_moves::is_refused_as_moved;
+use crate::read::linearizable::Waiter;
+use crate::write::access_node::is_changed_by;
 use crate::write::pending::{Origin, Pending};
-use crate::{CloseReason, ConnId, Frame, IoBatch, Notice, Peer, Splice};
+use crate::write::prefetch::prefetch_for_apply;
+use crate::{CloseReason, Notice, read};
 
-/// Up to this number the watchers of an event are counted exactly.
-const COUNTED_EXACTLY_MAX: usize = 64;
+/// The work that is done before the replies are flushed, see [`Pending::cost`].
+const APPLY_SLICE: usize = 128;
 
 impl Peer {
-    /// Processes the next item of the pipeline.
-    pub(crate) fn answer_in_turn(
-        &mut self,
-        pending: Pending,
-        tree: &DataTree,
-        watches: &mut Watches,
-    ) {
-        match pending {
-            Pending::Read { origin, ids, body } => {
-                self.fenced_read(origin, &ids, &body, tree, watches);
+    pub(super) fn apply_slice(&mut self, tree: &mut DataTree, watches: &mut Watches) {
+        // A sync that is done comes before the transactions that follow it.
+        self.answer_due(tree, watches);
+        prefetch_for_apply(self.pipeline.ready(self.committed_upto(), APPLY_SLICE), tree);
+        let mut left = APPLY_SLICE;
+        while left > 0
+            && let Some(next) = self.pipeline.pop_ready(self.committed_upto())
+        {
+            left = left.saturating_sub(next.cost());
+            match next {
+                Pending::Txn { record, origin } => {
+                    self.read_barriers.on_commit(&record);
+                    let origin = origin.or_else(|| self.answered_here(&record, tree, watches));
+                    self.apply_txn(&record, origin, tree, watches);
+                    self.answer_queued(record.header.client_id, tree, watches);
+                }
+                other => self.answer_in_turn(other, tree, watches),
             }
-            Pending::Refusal { origin, err } => {
-                let zxid = tree.last_processed();
-                self.reply(&origin, false, |out| read::error(out, origin.xid, zxid, err).zxid);
-            }
-            Pending::CloseLocal { origin } => {
-                self.sessions.remove(origin.session);
-                let zxid = tree.last_processed();
-                self.reply(&origin, true, |out| {
-                    Frame::reply(out, origin.xid, zxid, ErrorCode::Ok).end();
-                    zxid
-                });
-            }
-            // Transactions are applied, not answered.
-            Pending::Txn { .. } => {}
+        }
+        if self.pipeline.has_ready(self.committed_upto()) {
+            // The slice is used up, and the steps below need a tree with all commits.
+            return;
+        }
+        self.answer_due(tree, watches);
+        self.verify_tree(tree);
+        self.leave_leader_without_access_control();
+        self.drain_member_outputs(tree);
+        if self.may_begin_serving() {
+            self.begin_serving(tree, watches);
+        }
+        if self.wants_snapshot() {
+            self.snapshot(tree);
         }
     }
 
-    pub(crate) fn apply_txn(
+    fn apply_txn(
         &mut self,
         record: &TxnRecord,
         origin: Option<Origin>,
@@ -52,14 +62,14 @@ impl Peer {
     ) {
         let header = &record.header;
         assert!(tree.last_processed() < header.zxid, "transactions apply in zxid order");
+        assert!(header.zxid <= self.committed_upto(), "only what is committed is applied");
         self.recorder.record(record, tree);
         let ttl_count = tree.ttl_count();
         let mismatches = tree.digest_mismatches();
-        let event_count = self.fan_out.events.len();
-        let applied =
-            tree.apply(header, &record.txn, record.digest, watches, &mut self.fan_out.events);
+        let event_count = self.outbox.events().len();
+        let applied = tree.apply(header, &record.txn, record.digest, watches, self.outbox.events());
         planted!(EventMissed => if self.paused_epoch().is_some() {
-            self.fan_out.events.truncate(event_count);
+            self.outbox.events().truncate(event_count);
         });
         if tree.digest_mismatches() > mismatches {
             let count = tree.digest_mismatches();
@@ -77,16 +87,6 @@ impl Peer {
         }
     }
 
-    /// Hands the events since the last call to their connections.
-    pub(crate) fn distribute_events(&mut self) {
-        if self.fan_out.events.is_empty() {
-            return;
-        }
-        let counts = self.fan_out.events.iter().map(|event| (event.kind, watcher_count(event)));
-        self.notices.push(Notice::WatchesTriggered(counts.collect()));
-        self.fan_out.finish(&mut self.to_io);
-    }
-
     fn apply_to_sessions(&mut self, record: &TxnRecord, origin: Option<&Origin>) {
         let session = record.header.client_id;
         match &record.txn {
@@ -95,13 +95,13 @@ impl Peer {
             }
             Txn::CloseSession { .. } => {
                 if let Some(left) = self.sessions.replace_left(session, None) {
-                    self.close(left, CloseReason::Expired);
+                    self.outbox.close(left, CloseReason::Expired);
                 }
                 let conn = self.sessions.end(session, self.now.monotonic_ms);
                 // The client that asked is answered first and then closed.
                 let asked = origin.map(|origin| origin.conn);
                 if let Some(conn) = conn.filter(|conn| Some(*conn) != asked) {
-                    self.close(conn, CloseReason::Expired);
+                    self.outbox.close(conn, CloseReason::Expired);
                 }
             }
             _ => {}
@@ -109,32 +109,33 @@ impl Peer {
     }
 
     fn answer(&mut self, origin: &Origin, record: &TxnRecord, applied: &Applied, zxid: Zxid) {
-        if origin.op == OpCode::CreateSession {
-            return match record.txn {
-                Txn::CreateSession { timeout_ms } => self.session_reply(origin, true, timeout_ms),
-                _ => self.refuse_session(origin),
-            };
+        assert_eq!(origin.session, record.header.client_id, "a reply goes to the write's session");
+        if origin.op != OpCode::CreateSession {
+            return self.outbox.answer_write(origin, record, applied, zxid);
         }
-        let err = match (&record.txn, ErrorCode::from_code(applied.err)) {
-            (Txn::Multi(_), _) => ErrorCode::Ok,
-            (_, code) => code.unwrap_or(ErrorCode::SystemError),
-        };
-        if is_refused_as_moved(&record.txn) {
-            // The client is connected elsewhere: this connection is stale (ZOOKEEPER-710).
-            return self.reply(origin, true, |_| zxid);
+        match record.txn {
+            Txn::CreateSession { timeout_ms } => self.accept_session(origin, timeout_ms),
+            _ => self.refuse_session(origin),
         }
-        if origin.plan.is_some() {
-            return self.answer_clickhouse(origin, record, applied, err);
-        }
-        let close = origin.op == OpCode::CloseSession;
-        self.reply(origin, close, |out| {
-            let mut frame = Frame::reply(out, origin.xid, zxid, err);
-            if err == ErrorCode::Ok {
-                put_result(&record.txn, applied, frame.body());
+    }
+
+    /// Answers a request that has no transaction, now that those before it are answered.
+    fn answer_in_turn(&mut self, pending: Pending, tree: &DataTree, watches: &mut Watches) {
+        let zxid = tree.last_processed();
+        match pending {
+            Pending::Read { origin, body, .. } if origin.op == OpCode::Sync => {
+                self.outbox.answer_sync(&origin, &body, self.settings.limits, zxid);
             }
-            frame.end();
-            zxid
-        });
+            Pending::Read { origin, ids, body } => {
+                self.fenced_read(origin, &ids, &body, tree, watches);
+            }
+            Pending::Refusal { origin, err } => self.outbox.refuse(&origin, zxid, err),
+            Pending::CloseLocal { origin } => {
+                self.sessions.remove(origin.session);
+                self.outbox.answer_local_close(&origin, zxid);
+            }
+            Pending::Txn { .. } => unreachable!("a transaction is applied, not answered"),
+        }
     }
 
     fn fenced_read(
@@ -145,202 +146,186 @@ impl Peer {
         tree: &DataTree,
         mut watches: &mut Watches,
     ) {
-        if origin.op == OpCode::Sync {
-            let limits = self.settings.limits;
-            self.reply(&origin, false, |out| {
-                put_sync(&origin, body, limits, tree.last_processed(), out)
-            });
-            return;
-        }
-        let rules = self.rules.clone();
         let client = read::Client {
             conn: origin.conn,
             session: origin.session,
             ids,
-            rules: &rules,
+            rules: &self.rules,
             limits: self.settings.limits,
             dialect: self.settings.dialect,
             grant_cache: None,
             has_read_features: origin.has_read_features,
         };
         let min_bytes = self.settings.shared_min_bytes;
-        self.reply_with_splices(&origin, false, |out| {
+        self.outbox.answer_read(&origin, |out| {
             let request = (origin.xid, origin.op, body);
-            let served = read::serve_shared(tree, &mut watches, &client, request, min_bytes, out);
-            (served.zxid, served.splices)
+            read::serve_shared(tree, &mut watches, &client, request, min_bytes, out)
         });
     }
 
-    pub(crate) fn snapshot(&mut self, tree: &mut DataTree) {
-        if std::mem::take(&mut self.snapshots.ended) {
-            self.ended_snapshot = Some(tree.end_snapshot());
-            self.snapshots.finish();
+    // The session queues of a learner.
+
+    /// The request that a transaction answers, if it was forwarded from here. Earlier requests of its
+    /// session are answered now.
+    fn answered_here(
+        &mut self,
+        record: &TxnRecord,
+        tree: &DataTree,
+        watches: &mut Watches,
+    ) -> Option<Origin> {
+        self.ensemble.as_mut()?.reconfigurations.applied(record);
+        self.note_session_move(record, tree);
+        planted!(ForwardedTwice => if self.paused_epoch().is_some() {
+            return None;
+        });
+        let is_paused = self.paused_epoch().is_some();
+        let origin = self.ensemble_mut().queues.answered(record, is_paused);
+        if let Some(origin) = origin.filter(|_| is_refused_as_moved(&record.txn)) {
+            // The request gets no reply, so no later one may be answered or submitted again.
+            self.closed(origin.conn, self.now.monotonic_ms);
+            self.outbox.close(origin.conn, CloseReason::Reconnected);
         }
-        if !self.is_tree_decided() || !self.snapshots.start() {
+        self.answer_released(tree, watches);
+        origin
+    }
+
+    /// Whether a queued request can be answered from a tree that ends at `applied`.
+    pub(super) fn has_due(&self, applied: Zxid) -> bool {
+        self.ensemble.as_ref().is_some_and(|ensemble| ensemble.queues.has_due())
+            || self.learning().is_some_and(|learning| learning.has_complete_sync(applied))
+    }
+
+    /// Answers what waited for the transactions applied so far.
+    fn answer_due(&mut self, tree: &DataTree, watches: &mut Watches) {
+        let Some(ensemble) = &mut self.ensemble else { return };
+        if let Role::Learning(learning) = &mut ensemble.role {
+            while let Some(session) = learning.pop_complete_sync(tree.last_processed()) {
+                ensemble.queues.synced(session);
+            }
+        }
+        self.answer_released(tree, watches);
+    }
+
+    fn answer_released(&mut self, tree: &DataTree, watches: &mut Watches) {
+        while let Some(pending) = self.ensemble_mut().queues.pop_due() {
+            self.answer_in_turn(pending, tree, watches);
+        }
+    }
+
+    /// Requests queued behind an answered request see exactly the state that it produced.
+    fn answer_queued(&mut self, session: SessionId, tree: &DataTree, watches: &mut Watches) {
+        if let Some(ensemble) = &mut self.ensemble {
+            ensemble.queues.release(session);
+            self.answer_due(tree, watches);
+        }
+    }
+
+    // Read barriers.
+
+    /// Begins the next barrier and ends those that are complete. No event waits to be distributed.
+    pub(super) fn advance_read_barriers(&mut self, tree: &DataTree) {
+        if self.read_barriers.wants_begin() {
+            self.begin_read_barrier();
+            self.drain_member_outputs(tree);
+        }
+        while let Some(barrier) = self.read_barriers.pop_complete(&self.pipeline) {
+            let took_ms = self.now.monotonic_ms - barrier.began_ms;
+            self.notices.push(Notice::ReadBarrier { took_ms, is_txn: barrier.is_txn });
+            self.end_read_barrier(barrier.waiters, true);
+            self.drain_member_outputs(tree);
+        }
+    }
+
+    fn begin_read_barrier(&mut self) {
+        let now_ms = self.now.monotonic_ms;
+        let authority = self.authority();
+        match authority {
+            Authority::Nobody => {}
+            // A standalone server has every acknowledged write, and a read-only one cannot know.
+            Authority::Alone | Authority::ReadOnly => {
+                let waiters = self.read_barriers.take_waiters();
+                self.end_read_barrier(waiters, authority == Authority::Alone);
+            }
+            Authority::Leader => {
+                self.read_barriers.begin(now_ms, false);
+                self.feed(member::Input::Leader(leader::Input::ReadBarrier));
+            }
+            Authority::Another => {
+                let learner = self.ensemble().member.learner();
+                let is_txn = learner.is_some_and(|(learner, _)| !learner.has_read_barriers());
+                self.read_barriers.begin(now_ms, is_txn);
+                if is_txn {
+                    let request =
+                        self.read_barriers.empty_txn_request(|| self.sessions.allocate_id());
+                    self.forward(request);
+                } else {
+                    self.feed(member::Input::Learner(learner::Input::ReadBarrier));
+                }
+            }
+        }
+    }
+
+    fn end_read_barrier(&mut self, waiters: Vec<Waiter>, is_confirmed: bool) {
+        for waiter in waiters {
+            match waiter {
+                Waiter::Io { io, number } => {
+                    self.outbox.answer_read_barrier(io, number, is_confirmed);
+                }
+                // It has been sent all that is committed. A read-only server has no observers.
+                Waiter::Observer(observer) => {
+                    self.feed(member::Input::Leader(leader::Input::ReadBarrierDone(observer)));
+                }
+            }
+        }
+    }
+
+    // Users and roles.
+
+    /// Follows a transaction that was just applied.
+    fn note_access_change(&mut self, txn: &Txn, tree: &DataTree) {
+        if is_changed_by(txn) {
+            if let Err(unusable) = self.rules.access.load(tree, self.now.wall_ms) {
+                self.notices.push(Notice::AccessNodeUnusable(unusable));
+            }
+            self.update_access_control();
+        }
+    }
+
+    /// Tells the sessions and the member when another table of users and roles is in force.
+    pub(super) fn update_access_control(&mut self) {
+        if !self.access_table.poll(&self.rules.access, self.now.wall_ms) {
             return;
         }
-        if let Some(plan) = tree.begin_snapshot() {
-            self.snapshot = Some(crate::Snapshot { plan, sessions: self.sessions.committed() });
+        let is_enabled = self.rules.access.is_enabled();
+        self.sessions.use_secret_passwords(is_enabled);
+        if self.ensemble.is_some() {
+            self.feed(member::Input::AccessControl { is_enabled });
         }
     }
 
-    // Outputs.
-
-    pub(crate) fn reply(
-        &mut self,
-        origin: &Origin,
-        close: bool,
-        put: impl FnOnce(&mut Vec<u8>) -> Zxid,
-    ) {
-        self.reply_with_splices(origin, close, |out| (put(out), Vec::new()));
-    }
-
-    fn reply_with_splices(
-        &mut self,
-        origin: &Origin,
-        close: bool,
-        put: impl FnOnce(&mut Vec<u8>) -> (Zxid, Vec<Splice>),
-    ) {
-        self.plans.remove(origin);
-        let batch = self.batch_for(origin.conn);
-        let start = batch.bytes.len();
-        let (zxid, splices) = put(&mut batch.bytes);
-        batch.items.push(IoItem::Reply {
-            conn: origin.conn,
-            len: batch.bytes.len() - start,
-            splices,
-            effects: None,
-            op: origin.op,
-            xid: origin.xid,
-            zxid,
-            received_us: origin.received_us,
-            close,
-        });
-    }
-
-    pub(crate) fn session_reply(&mut self, origin: &Origin, valid: bool, timeout_ms: i32) {
-        let read_only = origin.with_read_only.then_some(self.is_read_only());
-        let response = if valid {
-            ConnectResponse {
-                timeout_ms,
-                session_id: origin.session,
-                password: self.session_password(origin.session),
-                read_only,
-            }
-        } else {
-            ConnectResponse::refused(read_only)
-        };
-        let batch = self.batch_for(origin.conn);
-        let mut frame = Frame::bare(&mut batch.bytes);
-        response.encode(frame.body());
-        let len = frame.end();
-        batch.items.push(IoItem::Session {
-            conn: origin.conn,
-            len,
-            session: valid.then_some(origin.session),
-            timeout_ms,
-            received_us: origin.received_us,
-        });
-    }
-
-    pub(crate) fn close(&mut self, conn: ConnId, reason: CloseReason) {
-        self.item(conn, IoItem::Close { conn, reason });
-    }
-
-    pub(crate) fn item(&mut self, conn: ConnId, item: IoItem) {
-        self.batch_for(conn).items.push(item);
-    }
-
-    /// The batch for the connection's next item, which follows its events so far.
-    fn batch_for(&mut self, conn: ConnId) -> &mut IoBatch {
-        let batch = &mut self.to_io[usize::from(conn.io())];
-        self.fan_out.mark(conn, batch.items.len());
-        batch
-    }
-}
-
-/// In a large number, a watcher with several matching watches counts for each.
-fn watcher_count(event: &Event) -> usize {
-    let sum = event.recipients.iter().map(|set| set.as_slice().len()).sum();
-    if event.recipients.len() > 1 && sum <= COUNTED_EXACTLY_MAX {
-        event.watchers().len()
-    } else {
-        sum
-    }
-}
-
-/// Appends the body of a successful write's reply.
-fn put_result(txn: &Txn, applied: &Applied, out: &mut Vec<u8>) {
-    match txn {
-        Txn::Create(_) => {
-            out.put_string(applied.path.as_deref());
-            if applied.op != OpCode::Create.code() {
-                put_stat(applied, out);
-            }
+    /// For a tree that has all commits. An older one may have missed that access control was disabled.
+    fn leave_leader_without_access_control(&mut self) {
+        if self.rules.access.is_enabled()
+            && self.learning().is_some_and(Learning::is_synchronized)
+            && !self.upstream().has_access_control
+        {
+            self.feed(member::Input::LeaveLeaderWithoutAccessControl);
         }
-        Txn::SetData { .. } | Txn::SetAcl { .. } => put_stat(applied, out),
-        Txn::Reconfig { data, .. } => {
-            out.put_buffer(data.bytes());
-            put_stat(applied, out);
-        }
-        Txn::Multi(_) => put_multi_results(applied, out),
-        _ => {}
     }
-}
 
-pub(crate) fn put_multi_results(applied: &Applied, out: &mut Vec<u8>) {
-    applied.parts.iter().for_each(|part| put_multi_result(part, out));
-    MultiHeader::END.encode(out);
-}
+    // Snapshots.
 
-pub(crate) fn put_multi_result(part: &Applied, out: &mut Vec<u8>) {
-    let op = OpCode::from_code(part.op);
-    // Every create that replies with a stat is reported as create2.
-    let shown = match op {
-        Some(OpCode::CreateTtl | OpCode::CreateContainer) => OpCode::Create2.code(),
-        Some(OpCode::Error) => return put_multi_error(part.err, out),
-        _ => part.op,
-    };
-    MultiHeader { op: shown, done: false, err: 0 }.encode(out);
-    match op {
-        Some(OpCode::Create) => out.put_string(part.path.as_deref()),
-        Some(OpCode::Create2 | OpCode::CreateTtl | OpCode::CreateContainer) => {
-            out.put_string(part.path.as_deref());
-            put_stat(part, out);
-        }
-        Some(OpCode::SetData) => put_stat(part, out),
-        _ => {}
+    pub(super) fn wants_snapshot(&self) -> bool {
+        self.snapshots.has_ended() || (self.snapshots.is_due() && self.is_tree_decided())
     }
-}
 
-fn put_stat(applied: &Applied, out: &mut Vec<u8>) {
-    applied.stat.unwrap_or_default().encode(out);
-}
-
-fn put_sync(
-    origin: &Origin,
-    body: &[u8],
-    limits: proto::jute::Limits,
-    zxid: Zxid,
-    out: &mut Vec<u8>,
-) -> Zxid {
-    let mut reader = Reader::with_limits(body, limits);
-    match Request::decode(OpCode::Sync, &mut reader) {
-        Ok(Request::Sync { path }) => {
-            let mut frame = Frame::reply(out, origin.xid, zxid, ErrorCode::Ok);
-            frame.body().put_string(path.as_deref());
-            frame.end();
-            zxid
+    /// Ends the snapshot that the driver has finished, and begins the next one if it is due.
+    fn snapshot(&mut self, tree: &mut DataTree) {
+        if self.snapshots.has_ended() {
+            self.snapshots.finish(tree);
         }
-        _ => read::error(out, origin.xid, zxid, ErrorCode::MarshallingError).zxid,
-    }
-}
-
-/// Whether the leader has refused a request because its session was at another server.
-pub(crate) fn is_refused_as_moved(txn: &Txn) -> bool {
-    match txn {
-        Txn::Error { code } => *code == ErrorCode::SessionMoved.code(),
-        Txn::Multi(parts) => parts.iter().any(is_refused_as_moved),
-        _ => false,
+        if self.snapshots.is_due() && self.is_tree_decided() {
+            self.snapshots.start(tree, &self.sessions);
+        }
     }
 }

@@ -1,48 +1,29 @@
-//! Client connections: session handshake, request dispatch and session expiry.
+//! Wires up the life of a session: its handshake, its reconnects, its activity and its end.
 
-use std::sync::Arc;
-
-use proto::jute::Reader;
-use proto::{ErrorCode, Id, OpCode, Request, RequestError, SessionId, Txn, Zxid};
+use proto::jute::Put;
+use proto::{ConnectResponse, OpCode, Request, SessionId, Txn, TxnRecord, Zxid, planted, session};
+use rbac::Document;
 use tree::DataTree;
-use zab::Epoch;
+use zab::leader::{Leader, LearnerId};
 use zab::member::Member;
+use zab::wire::{ForwardedRequest, Payload, Touched, decode_touched, encode_touched};
+use zab::{leader, learner, member};
 
-use crate::ensemble::{Destination, Role, SessionMove};
-use crate::io::IoItem;
-use crate::sessions::table::{Due, Owner};
-use crate::write::eager_acl;
-use crate::write::pending::{Origin, Pending};
-use crate::write::propose::{Prepared, Submission};
-use crate::{CloseReason, ConnId, Connect, Forwarded, LocalSessions, Notice, Peer, Settings};
-
-/// The server that orders client requests.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Authority {
-    /// This server, alone.
-    Alone,
-    /// This server, with its followers.
-    Leader,
-    /// The leader that this server follows.
-    Another,
-    /// None: the server is read-only.
-    ReadOnly,
-    Nobody,
-}
+use super::{Authority, Peer};
+use crate::ensemble::learning::{Learning, SyncOrigin};
+use crate::ensemble::session_moves::{is_move, move_record};
+use crate::ensemble::session_queues::Waiting;
+use crate::sessions::reconnects::{Destination, Reconnect};
+use crate::sessions::table::Due;
+use crate::write::pending::Origin;
+use crate::write::submission::{Prepared, Submission};
+use crate::{CloseReason, ConnId, Connect, LocalSessions, NotKept, Notice};
 
 impl Peer {
-    pub(crate) fn authority(&self) -> Authority {
-        let Some(ensemble) = &self.ensemble else { return Authority::Alone };
-        match &ensemble.role {
-            Role::Idle if ensemble.is_read_only() => Authority::ReadOnly,
-            _ if !ensemble.is_serving() => Authority::Nobody,
-            Role::Idle => Authority::Nobody,
-            Role::Leading(_) => Authority::Leader,
-            Role::Learning(_) => Authority::Another,
-        }
-    }
+    // Handshakes.
 
-    pub(crate) fn connect(&mut self, connect: &Connect, tree: &DataTree) {
+    pub(super) fn connect(&mut self, connect: Connect, tree: &DataTree) {
+        assert!(self.paused_epoch().is_none(), "handshakes are held between two roles");
         let authority = self.authority();
         let is_served = match authority {
             Authority::Nobody => false,
@@ -50,46 +31,62 @@ impl Peer {
             _ => true,
         };
         if !is_served {
-            return self.close(connect.conn, CloseReason::NotServing);
+            return self.outbox.close(connect.conn, CloseReason::NotServing);
         }
         let seen = connect.last_zxid_seen;
         if seen > tree.last_processed() && !self.is_past(seen) {
-            return self.close(connect.conn, CloseReason::ClientAhead);
+            return self.outbox.close(connect.conn, CloseReason::ClientAhead);
         }
-        let timeout_ms = self.negotiate_timeout(connect);
-        let is_new = connect.session == SessionId(0);
-        if is_new && !self.memory.admits_session(tree, self.memory()) {
-            return self.close(connect.conn, CloseReason::OutOfMemory);
+        let timeout_ms = self.settings.negotiate_timeout(connect.timeout_ms);
+        if connect.session == SessionId(0) {
+            self.open_session(&connect, timeout_ms, tree);
+        } else {
+            self.reconnect(connect, timeout_ms, tree);
         }
-        if is_new && self.opens_local_sessions(authority) {
-            return self.open_local(connect, timeout_ms);
+    }
+
+    fn open_session(&mut self, connect: &Connect, timeout_ms: i32, tree: &DataTree) {
+        if !self.memory.admits_session(tree, self.memory()) {
+            return self.outbox.close(connect.conn, CloseReason::OutOfMemory);
         }
         let now_ms = self.now.monotonic_ms;
         let mut origin = Origin::of_connect(connect);
-        if is_new {
+        if self.opens_local_sessions() {
+            origin.session = self.sessions.open_local(timeout_ms, connect.conn, now_ms);
+            self.accept_session(&origin, timeout_ms);
+        } else {
             origin.session = self.sessions.open(timeout_ms, connect.conn, now_ms);
-            return self.create_session(origin, timeout_ms, tree);
+            self.create_session(origin, timeout_ms, tree);
         }
+    }
+
+    fn reconnect(&mut self, connect: Connect, timeout_ms: i32, tree: &DataTree) {
+        let authority = self.authority();
+        let now_ms = self.now.monotonic_ms;
+        let origin = Origin::of_connect(&connect);
         if authority == Authority::Another && self.may_lack_session_key(connect.session) {
-            return self.close(connect.conn, CloseReason::NotServing);
+            return self.outbox.close(connect.conn, CloseReason::NotServing);
         }
         let password = self.session_password(connect.session);
-        if !proto::session::is_same_password(&password, connect.password.as_deref()) {
+        if !session::is_same_password(&password, connect.password.as_deref()) {
             return self.refuse_session(&origin);
         }
         // Not a refusal: that would tell the client that its session has expired.
-        if !self.admits_reconnect(connect.session) {
-            return self.close(connect.conn, CloseReason::TooManyReconnects);
+        if let Some(ensemble) = &self.ensemble
+            && !ensemble.reconnects.has_room_for(connect.session)
+        {
+            return self.outbox.close(connect.conn, CloseReason::TooManyReconnects);
         }
         if authority == Authority::Another && !self.sessions.is_local(connect.session) {
-            return self.forward_reconnect(connect, timeout_ms);
+            let to = Destination::Client(connect);
+            return self.request_revalidation(origin.session, Reconnect { to, timeout_ms });
         }
         if authority == Authority::Leader && self.logs_move_of(connect.session) {
-            let to = Destination::Client(origin);
-            return self.move_session(connect.session, SessionMove { to, timeout_ms }, tree);
+            let to = Destination::Client(connect);
+            return self.move_session(origin.session, Reconnect { to, timeout_ms }, tree);
         }
         match self.sessions.reopen(connect.session, timeout_ms, connect.conn, now_ms) {
-            Some(Some(old)) => self.close(old, CloseReason::Reconnected),
+            Some(Some(old)) => self.outbox.close(old, CloseReason::Reconnected),
             Some(None) => {}
             // Without a leader it is unknown whether the session has expired, and its client may
             // read. A possibly local session is lost, though: its client needs a new one.
@@ -100,28 +97,17 @@ impl Peer {
             }
             None => return self.refuse_session(&origin),
         }
-        self.session_reply(&origin, true, timeout_ms);
-    }
-
-    pub(crate) fn negotiate_timeout(&self, connect: &Connect) -> i32 {
-        let Settings { session_timeout_min_ms, session_timeout_max_ms, .. } = self.settings;
-        connect.timeout_ms.max(session_timeout_min_ms).min(session_timeout_max_ms)
+        self.accept_session(&origin, timeout_ms);
     }
 
     /// Makes the transaction for a global session that has its id.
-    pub(crate) fn create_session(&mut self, origin: Origin, timeout_ms: i32, tree: &DataTree) {
+    pub(super) fn create_session(&mut self, origin: Origin, timeout_ms: i32, tree: &DataTree) {
         if self.authority() == Authority::Another {
-            return self.forward_create_session(origin, timeout_ms);
+            self.expect_learning().touch(origin.session);
+            return self.forward_to_leader(origin, &timeout_ms.to_be_bytes(), None);
         }
         let what = Prepared::Txn(Txn::CreateSession { timeout_ms });
         self.propose(tree, Submission::of(&origin, &[], what));
-    }
-
-    /// The epoch that this server leads or follows.
-    pub(crate) fn current_epoch(&self) -> Option<Epoch> {
-        let member = self.member()?;
-        let led = member.leader().and_then(|leader| leader.established());
-        led.or(member.learner().map(|(learner, _)| learner.epoch()))
     }
 
     /// Whether `zxid` is from an earlier epoch, whose commits are all here. A read-only server may
@@ -131,8 +117,8 @@ impl Peer {
         self.current_epoch().is_some_and(|epoch| zxid < epoch.start())
     }
 
-    fn opens_local_sessions(&self, authority: Authority) -> bool {
-        match authority {
+    fn opens_local_sessions(&self) -> bool {
+        match self.authority() {
             Authority::ReadOnly => true,
             Authority::Leader | Authority::Another => {
                 self.settings.local_sessions != LocalSessions::Off
@@ -141,122 +127,316 @@ impl Peer {
         }
     }
 
-    fn open_local(&mut self, connect: &Connect, timeout_ms: i32) {
-        let mut origin = Origin::of_connect(connect);
+    pub(super) fn accept_session(&mut self, origin: &Origin, timeout_ms: i32) {
+        let response = ConnectResponse {
+            timeout_ms,
+            session_id: origin.session,
+            password: self.session_password(origin.session),
+            read_only: self.read_only_flag(origin),
+        };
+        self.outbox.answer_handshake(origin, &response, Some(origin.session));
+    }
+
+    pub(super) fn refuse_session(&mut self, origin: &Origin) {
+        self.notices.push(Notice::SessionRefused { conn: origin.conn, session: origin.session });
+        let response = ConnectResponse::refused(self.read_only_flag(origin));
+        self.outbox.answer_handshake(origin, &response, None);
+    }
+
+    /// The read-only octet of a response, which only a client that has sent one gets.
+    fn read_only_flag(&self, origin: &Origin) -> Option<bool> {
+        origin.with_read_only.then_some(self.authority() == Authority::ReadOnly)
+    }
+
+    /// The derived password stands in for one whose key has been deleted.
+    fn session_password(&self, id: SessionId) -> [u8; 16] {
+        self.rules.access.session_password(id).unwrap_or_else(|| session::password(id))
+    }
+
+    /// Whether this server is behind the session's creation, and perhaps behind that of its key.
+    fn may_lack_session_key(&self, id: SessionId) -> bool {
+        self.rules.access.session_password(id).is_none()
+            && !self.sessions.contains(id)
+            && *self.rules.access.table().document() != Document::default()
+    }
+
+    // Reconnects on a leader. `ensemble/session_moves.rs` says why they are logged.
+
+    /// Revalidates a session that reconnects at a learner.
+    pub(super) fn revalidate(
+        &mut self,
+        learner: LearnerId,
+        session: SessionId,
+        timeout_ms: i32,
+        tree: &DataTree,
+    ) {
+        if self.logs_move_of(session) {
+            let to = Destination::Learner(learner);
+            return self.move_session(session, Reconnect { to, timeout_ms }, tree);
+        }
         let now_ms = self.now.monotonic_ms;
-        origin.session = self.sessions.open_local(timeout_ms, connect.conn, now_ms);
-        self.session_reply(&origin, true, timeout_ms);
+        // A local session cannot move.
+        let moved = if self.sessions.is_local(session) {
+            None
+        } else {
+            self.sessions.reopen_at(session, timeout_ms, learner, now_ms)
+        };
+        if let Some(Some(old)) = moved {
+            self.close_moved(session, old);
+        }
+        let valid = moved.is_some();
+        self.feed(member::Input::Leader(leader::Input::Revalidated { learner, session, valid }));
     }
 
-    pub(crate) fn refuse_session(&mut self, origin: &Origin) {
-        let conn = origin.conn;
-        let session = origin.session;
-        self.notices.push(Notice::SessionRefused { conn, session });
-        self.session_reply(origin, false, 0);
+    /// Whether this server, as a leader, logs a reconnect of the session.
+    fn logs_move_of(&self, session: SessionId) -> bool {
+        self.ensemble().kept.is_enabled() && !self.sessions.is_local(session)
     }
 
-    pub(crate) fn client_request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        let authority = self.authority();
-        match authority {
-            // Its connection is being closed, and an earlier request of it may have been dropped.
-            Authority::Leader | Authority::Another if self.sessions.of(request.conn).is_none() => {
-                self.reply(&Origin::of(&request), true, |_| tree.last_processed());
-            }
-            Authority::Leader => self.lead_client(request, body, tree),
-            _ if !self.passes_local_session_check(authority, &request, body, tree) => {}
-            Authority::Alone => self.request(request, body, tree),
-            Authority::Another => self.learn_request(request, body, tree),
-            Authority::ReadOnly => self.read_only_request(request, body),
-            // The connection is being closed with all others.
-            Authority::Nobody => {}
+    /// Accepts a reconnect once it is logged, or refuses it.
+    fn move_session(&mut self, session: SessionId, reconnect: Reconnect, tree: &DataTree) {
+        let ensemble = self.ensemble_mut();
+        let is_first = !ensemble.reconnects.contains(session);
+        ensemble.reconnects.push(session, reconnect);
+        if is_first && ensemble.role.is_serving() {
+            self.log_next_move(session, tree);
         }
     }
 
-    /// Reads are answered from the last state that is known to be committed, unless they have to be
-    /// linearizable.
-    fn read_only_request(&mut self, request: Forwarded, body: &[u8]) {
-        let origin = Origin::of(&request);
-        let is_linearizable = body == proto::read_barrier::BODY
-            || self.settings.linearizable_reads.covers(request.op, body, self.settings.limits);
-        self.answer_undecided(if request.op.is_read() && !is_linearizable {
-            Pending::Read { origin, ids: request.ids, body: body.into() }
-        } else {
-            Pending::Refusal { origin, err: ErrorCode::NotReadOnly }
-        });
+    /// Logs the reconnects that arrived before this leader served.
+    pub(super) fn log_early_moves(&mut self, tree: &DataTree) {
+        let sessions: Vec<SessionId> = self.ensemble().reconnects.sessions().collect();
+        for session in sessions {
+            self.log_next_move(session, tree);
+        }
     }
 
-    /// Sends a reply that needs no commit. It does not queue behind transactions that wait for a
-    /// leader.
-    pub(crate) fn answer_undecided(&mut self, answer: Pending) {
-        let is_txn = |pending: &Pending| matches!(pending, Pending::Txn { .. });
-        let at = self.pending.iter().position(is_txn).unwrap_or(self.pending.len());
-        self.pending.insert(at, answer);
-    }
-
-    /// A request that this server decides about.
-    pub(crate) fn request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        let mut origin = Origin::of(&request);
-        if request.op.is_read() || request.op == OpCode::Sync {
-            self.pending.push_back(match self.sessions.check(request.session, Owner::Here) {
-                Ok(()) => Pending::Read { origin, ids: request.ids, body: body.into() },
-                Err(err) => Pending::Refusal { origin, err },
-            });
+    /// Proposes the record of the session's oldest reconnect. If the session has ended, all its
+    /// reconnects are refused.
+    fn log_next_move(&mut self, session: SessionId, tree: &DataTree) {
+        let now_ms = self.now.monotonic_ms;
+        while let Some(reconnect) = self.ensemble().reconnects.oldest(session) {
+            let timeout_ms = reconnect.timeout_ms;
+            let is_here = matches!(reconnect.to, Destination::Client(_));
+            let moved = match reconnect.to {
+                Destination::Client(Connect { conn, .. }) => {
+                    self.sessions.reopen(session, timeout_ms, conn, now_ms)
+                }
+                Destination::Learner(learner) => {
+                    self.sessions.reopen_at(session, timeout_ms, learner, now_ms)
+                }
+            };
+            let Some(old) = moved else {
+                self.answer_move(session);
+                continue;
+            };
+            match old {
+                Some(old) if is_here => self.outbox.close(old, CloseReason::Reconnected),
+                Some(old) => self.close_moved(session, old),
+                None => {}
+            }
+            self.propose(tree, move_record(session));
+            if let Some(zxid) = self.member().and_then(Member::leader).map(Leader::proposed) {
+                self.sessions.set_connected_at(session, zxid);
+            }
             return;
         }
-        let mut reader = Reader::with_limits(body, self.settings.limits);
-        let what = match Request::decode_in(self.settings.dialect, request.op, &mut reader) {
-            Ok(decoded) => {
-                if let Err(err) = self.check_acl_eagerly(&decoded, &request.ids, tree) {
-                    return self.pending.push_back(Pending::Refusal { origin, err });
-                }
-                origin.plan = self.plans.add(&decoded);
-                Prepared::Request(decoded)
+    }
+
+    /// Answers the oldest reconnect of the session, which may have been closed meanwhile.
+    fn answer_move(&mut self, session: SessionId) {
+        let valid = self.sessions.open_timeout_ms(session).is_some();
+        self.sessions.touch(session, self.now.monotonic_ms);
+        let Some(reconnect) = self.ensemble_mut().reconnects.pop(session) else { return };
+        match reconnect.to {
+            Destination::Client(connect) if valid => {
+                self.accept_session(&Origin::of_connect(&connect), reconnect.timeout_ms)
             }
-            // Java logs these under a zxid that is used already; they take none here. A multi
-            // that cannot be decoded does take one, unless only an ACL is null.
-            Err(error) if request.op != OpCode::Multi || matches!(error, RequestError::Null(_)) => {
-                let err = ErrorCode::MarshallingError;
-                self.pending.push_back(Pending::Refusal { origin, err });
-                return;
+            Destination::Client(connect) => self.refuse_session(&Origin::of_connect(&connect)),
+            Destination::Learner(learner) => {
+                let input = leader::Input::Revalidated { learner, session, valid };
+                self.feed(member::Input::Leader(input));
             }
-            Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
+        }
+    }
+
+    /// Acts on a transaction that shows a reconnect, before it is applied.
+    pub(super) fn note_session_move(&mut self, record: &TxnRecord, tree: &DataTree) {
+        let session = record.header.client_id;
+        let zxid = record.header.zxid;
+        let connected_at = if is_move(record) { self.sessions.connected_at(session) } else { None };
+        let is_later_move = connected_at.is_some_and(|connected_at| connected_at < zxid);
+        if let Some(epoch) = self.paused_epoch() {
+            planted!(MoveIgnored => return);
+            // This server has forwarded nothing since, so another one has the session.
+            let is_elsewhere =
+                zxid.epoch() > epoch.0 && !matches!(record.txn, Txn::CloseSession { .. });
+            if is_elsewhere || is_later_move {
+                self.close_kept_session(session, NotKept::SessionMoved);
+            }
+        } else if self.is_leading() {
+            // A client may use this xid, too.
+            if connected_at == Some(zxid) {
+                self.answer_move(session);
+                self.log_next_move(session, tree);
+                self.drain_member_outputs(tree);
+            }
+        } else if is_later_move
+            && self.upstream().logs_session_moves
+            && let Some(conn) = self.sessions.detach(session)
+        {
+            if self.ensemble().reconnects.count_here(session) > 0 {
+                self.outbox.close(conn, CloseReason::Reconnected)
+            } else {
+                self.close_moved(session, conn)
+            }
+        }
+    }
+
+    /// Closes the connection that a session has left for another server.
+    fn close_moved(&mut self, session: SessionId, conn: ConnId) {
+        if let Some(earlier) = self.sessions.replace_left(session, Some(conn)) {
+            self.outbox.close(earlier, CloseReason::Reconnected);
+        }
+        self.outbox.close(conn, CloseReason::Moved);
+    }
+
+    // Reconnects on a learner.
+
+    /// Asks the leader whether a session may reconnect here, or at an observer of this server.
+    pub(super) fn request_revalidation(&mut self, session: SessionId, reconnect: Reconnect) {
+        let timeout_ms = reconnect.timeout_ms;
+        self.ensemble_mut().reconnects.push(session, reconnect);
+        self.feed(member::Input::Learner(learner::Input::Revalidate { session, timeout_ms }));
+    }
+
+    /// The leader's answer about a session that reconnects here or at an observer.
+    pub(super) fn revalidated(&mut self, session: SessionId, valid: bool) {
+        // A faulty leader may answer what was not asked.
+        let Some(Reconnect { to, timeout_ms }) = self.ensemble_mut().reconnects.pop(session) else {
+            return;
         };
-        let ids: Arc<[_]> = request.ids;
-        self.propose(tree, Submission::of(&origin, &ids, what));
-        if request.op == OpCode::CloseSession {
-            self.sessions.set_closing(request.session);
+        match to {
+            Destination::Client(connect) if valid => {
+                self.revalidated_here(&Origin::of_connect(&connect), session, timeout_ms)
+            }
+            Destination::Client(connect) => self.refuse_session(&Origin::of_connect(&connect)),
+            Destination::Learner(observer) => {
+                self.revalidated_for_observer(observer, session, timeout_ms, valid)
+            }
         }
     }
 
-    /// With `enableEagerACLCheck`, a leader refuses a write without a transaction. Writes in flight
-    /// may change the permissions, so it does that only when there are none.
-    fn check_acl_eagerly(
-        &self,
-        request: &Request<'_>,
-        ids: &[Id],
-        tree: &DataTree,
-    ) -> Result<(), ErrorCode> {
-        if !self.settings.eager_acl_check || self.ensemble.is_none() || !self.pending.is_empty() {
-            return Ok(());
+    fn revalidated_here(&mut self, origin: &Origin, session: SessionId, timeout_ms: i32) {
+        let now_ms = self.now.monotonic_ms;
+        // It may be new to this server: its transaction is still in flight.
+        if self.sessions.open_timeout_ms(session).is_none() {
+            self.sessions.expect(session, timeout_ms, now_ms);
         }
-        eager_acl::check(request, tree, &self.rules, ids, self.settings.limits.record_max_bytes())
+        if let Some(Some(old)) = self.sessions.reopen(session, timeout_ms, origin.conn, now_ms) {
+            self.outbox.close(old, CloseReason::Reconnected);
+        }
+        self.sessions.set_connected_at(session, self.last_proposed());
+        self.expect_learning().touch(session);
+        self.accept_session(origin, timeout_ms);
+        if !self.upstream().logs_session_moves {
+            self.sync_after_reconnect(session);
+        }
     }
 
-    pub(crate) fn closed(&mut self, conn: ConnId, last_seen_ms: i64) {
+    /// The leader's answer about a session that reconnects at an observer.
+    fn revalidated_for_observer(
+        &mut self,
+        observer: LearnerId,
+        session: SessionId,
+        timeout_ms: i32,
+        valid: bool,
+    ) {
+        if valid {
+            let now_ms = self.now.monotonic_ms;
+            let moved = self.sessions.reopen_at(session, timeout_ms, observer, now_ms);
+            if let Some(Some(old)) = moved {
+                self.close_moved(session, old);
+            }
+            self.expect_learning().touch(session);
+        }
+        let input = leader::Input::Revalidated { learner: observer, session, valid };
+        self.feed(member::Input::Leader(input));
+    }
+
+    /// A leader that does not log reconnects accepts one before it has sent the writes of the
+    /// session's earlier connection. The answer to a sync marks their end.
+    fn sync_after_reconnect(&mut self, session: SessionId) {
+        self.expect_learning().sync_forwarded(SyncOrigin::Client(session));
+        self.ensemble_mut().queues.push_forwarded(session, Waiting::ReconnectSync);
+        let mut body = Vec::new();
+        body.put_string(Some("/"));
+        let request =
+            ForwardedRequest::new(session, 0, OpCode::Sync.code(), &body, Some([].into()));
+        self.forward(request);
+    }
+
+    // Activity and expiry.
+
+    pub(super) fn closed(&mut self, conn: ConnId, last_seen_ms: i64) {
         if let Some(session) = self.sessions.of(conn) {
             self.sessions.disconnect(session, conn, last_seen_ms);
         }
     }
 
-    pub(crate) fn activity(&mut self, conn: ConnId, last_seen_ms: i64, tree: &DataTree) {
+    pub(super) fn activity(&mut self, conn: ConnId, last_seen_ms: i64, tree: &DataTree) {
         let Some(session) = self.sessions.of(conn) else { return };
         if self.sessions.is_overdue(session, last_seen_ms, self.now.monotonic_ms) {
             self.expire(session, tree);
         }
     }
 
+    /// Connections that sent something.
+    pub(super) fn active(&mut self, conns: &[ConnId]) {
+        // The role that has asked may have ended since.
+        if self.learning().is_none() {
+            return;
+        }
+        for conn in conns {
+            if let Some(session) = self.sessions.of(*conn) {
+                self.expect_learning().touch(session);
+            }
+        }
+    }
+
+    /// Touches the sessions that were active at a learner.
+    pub(super) fn touched(&mut self, sessions: &[u8]) {
+        for touched in decode_touched(sessions).unwrap_or_default() {
+            self.sessions.touch(touched.session, self.now.monotonic_ms);
+        }
+    }
+
+    /// Touches the sessions that were active at an observer.
+    /// They are reported to the leader together with this server's own.
+    pub(super) fn touched_at_observer(&mut self, sessions: &[u8]) {
+        for touched in decode_touched(sessions).unwrap_or_default() {
+            self.expect_learning().touch(touched.session);
+        }
+    }
+
+    /// Answers the leader's PING with the touched sessions.
+    pub(super) fn pinged(&mut self, zxid: Zxid) {
+        // The leader would disconnect on a larger packet.
+        let count_max = self.settings.limits.record_max_bytes() / Touched::LEN;
+        let sessions = self.expect_learning().take_touched(count_max);
+        let touched: Vec<Touched> = sessions
+            .into_iter()
+            .filter_map(|session| {
+                let timeout_ms = self.sessions.open_timeout_ms(session)?;
+                Some(Touched { session, timeout_ms })
+            })
+            .collect();
+        let touched = Payload::from(encode_touched(&touched));
+        self.feed(member::Input::Learner(learner::Input::Pong { zxid, touched }));
+    }
+
     /// Only a leader or a standalone server expires sessions and deletes containers.
-    pub(crate) fn run_timers(&mut self, tree: &DataTree) {
+    pub(super) fn run_timers(&mut self, tree: &DataTree) {
         if self.member().is_some_and(Member::is_transferring) {
             self.expiry_grace.extend(self.now.monotonic_ms, self.settings.tick_ms);
         }
@@ -268,7 +448,12 @@ impl Peer {
                 if may_expire && self.settings.local_sessions != LocalSessions::Off {
                     self.expire_sessions(true, tree);
                 }
-                return self.poll_active_conns();
+                let now_ms = self.now.monotonic_ms;
+                let tick_ms = self.settings.tick_ms;
+                if self.expect_learning().poll_report(now_ms, tick_ms) {
+                    self.outbox.ask_for_active_conns();
+                }
+                return;
             }
             Authority::ReadOnly | Authority::Nobody => return self.try_read_only(),
         }
@@ -281,17 +466,8 @@ impl Peer {
         }
     }
 
-    fn expire_sessions(&mut self, only_local: bool, tree: &DataTree) {
-        while let Some(due) = self.sessions.poll_due(self.now.monotonic_ms, only_local) {
-            match due {
-                Due::Ask(conn) => self.item(conn, IoItem::ReportActivity { conn }),
-                Due::Expire(session) => self.expire(session, tree),
-            }
-        }
-    }
-
     /// When [`Peer::run_timers`] has something to do.
-    pub(crate) fn next_timer_ms(&self) -> Option<i64> {
+    pub(super) fn next_timer_ms(&self) -> Option<i64> {
         let expiry = self.sessions.next_expiry_ms().map(|ms| ms.max(self.expiry_grace.until_ms()));
         match self.authority() {
             Authority::Alone | Authority::Leader => {
@@ -301,15 +477,24 @@ impl Peer {
             Authority::Another => {
                 let has_local = self.settings.local_sessions != LocalSessions::Off;
                 let expiry = expiry.filter(|_| has_local);
-                [self.next_report_ms(), expiry].into_iter().flatten().min()
+                [self.learning().map(Learning::next_report_ms), expiry].into_iter().flatten().min()
             }
             Authority::ReadOnly | Authority::Nobody => self.next_read_only_ms(),
         }
     }
 
+    fn expire_sessions(&mut self, only_local: bool, tree: &DataTree) {
+        while let Some(due) = self.sessions.poll_due(self.now.monotonic_ms, only_local) {
+            match due {
+                Due::Ask(conn) => self.outbox.ask_for_activity(conn),
+                Due::Expire(session) => self.expire(session, tree),
+            }
+        }
+    }
+
     fn expire(&mut self, session: SessionId, tree: &DataTree) {
         // A client cannot ping while its reconnect waits for the log.
-        if self.is_moving(session) {
+        if self.is_leading() && self.ensemble().reconnects.contains(session) {
             return;
         }
         if let Some(timeout_ms) = self.sessions.open_timeout_ms(session) {
@@ -318,15 +503,12 @@ impl Peer {
         }
     }
 
-    /// Whether writes can be decided: alone, as a leader, or through one.
-    pub fn has_leader(&self) -> bool {
-        !matches!(self.authority(), Authority::ReadOnly | Authority::Nobody)
-    }
-
     /// To its client this is an expiry.
-    pub(crate) fn close_session(&mut self, session: SessionId, tree: &DataTree) {
+    pub(super) fn close_session(&mut self, session: SessionId, tree: &DataTree) {
+        if self.sessions.open_timeout_ms(session).is_none() {
+            return;
+        }
         match self.authority() {
-            _ if self.sessions.open_timeout_ms(session).is_none() => {}
             Authority::Another if !self.sessions.is_local(session) => self.forward_close(session),
             Authority::Alone | Authority::Leader | Authority::Another => {
                 self.end_session(session, tree)
@@ -338,7 +520,7 @@ impl Peer {
     fn end_session(&mut self, session: SessionId, tree: &DataTree) {
         if self.sessions.is_local(session) {
             if let Some(conn) = self.sessions.remove(session) {
-                self.close(conn, CloseReason::Expired);
+                self.outbox.close(conn, CloseReason::Expired);
             }
             return;
         }
@@ -347,5 +529,11 @@ impl Peer {
             Submission::by_server(session, Prepared::Request(Request::CloseSession)),
         );
         self.sessions.set_closing(session);
+    }
+
+    /// Asks the leader to close a session. No client waits for the result.
+    fn forward_close(&mut self, session: SessionId) {
+        let request = ForwardedRequest::new(session, 0, OpCode::CloseSession.code(), &[], None);
+        self.forward(request);
     }
 }

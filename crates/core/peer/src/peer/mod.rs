@@ -1,35 +1,55 @@
-pub(crate) mod apply;
-pub(crate) mod clients;
+//! [`Peer`] and its public interface. This folder wires the parts of a server together: each part
+//! owns its state, and the code here passes what one returns on to the next.
+//!
+//! | file | wires |
+//! | --- | --- |
+//! | `clients.rs` | handshakes, reconnects and the expiry of sessions |
+//! | `requests.rs` | a request, until it is proposed, forwarded or queued |
+//! | `apply.rs` | commits to the tree, and the replies, read barriers and snapshots that follow |
+//! | `roles.rs` | the inputs and outputs of [`Member`], with its disk commands |
+//! | `leader_change.rs` | the end of one role, the kept clients, and the start of the next |
+
+mod apply;
+mod clients;
+mod leader_change;
+mod requests;
+mod roles;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use proto::{SessionId, Zxid, planted};
-use tree::{DataTree, EndedSnapshot, Watches};
+use proto::{ErrorCode, ServerId, SessionId, Zxid, planted};
+use tree::{DataTree, Watches};
 use zab::integrity::Integrity;
 use zab::member::Member;
-use zab::{Proposals, ReplayLimits, ServerState, Timeline};
+use zab::wire::Upstream;
+use zab::{Epoch, Proposals, ReplayLimits, ServerState, Timeline, member};
 
-use crate::auth::{Rules, Writers};
-use crate::changes::Recorder;
+use crate::auth::{Rules, TableTracker, Writers};
+use crate::changes::{AppliedTxns, CommitState, Recorder};
 use crate::disk::checkpoint::Checkpoints;
-use crate::disk::log_batch::LogBatch;
 use crate::disk::snapshot_policy::SnapshotPolicy;
-use crate::ensemble::{Ensemble, EnsembleSettings};
-use crate::io::{Input, IoBatch, Notice, Now, Output, Restored, Snapshot};
-use crate::output::fan_out::FanOut;
+use crate::disk::stored_history::StoredHistory;
+use crate::ensemble::Role;
+use crate::ensemble::kept_clients::KeptClients;
+use crate::ensemble::leading::Leading;
+use crate::ensemble::learning::Learning;
+use crate::ensemble::read_only::ReadOnly;
+use crate::ensemble::reconfigure::Reconfigurations;
+use crate::ensemble::session_queues::SessionQueues;
+use crate::output::outbox::Outbox;
 use crate::read::linearizable::{ReadBarriers, Waiter};
 use crate::sessions::expiry_grace::ExpiryGrace;
+use crate::sessions::reconnects::Reconnects;
 use crate::sessions::table::{ExpiryBucket, SessionInfo, Sessions};
 use crate::write::container_manager::ContainerManager;
 use crate::write::memory_budget::{MemoryBudget, PeerMemory};
 use crate::write::outstanding::Outstanding;
-use crate::write::pending::Pending;
-use crate::write::prefetch::prefetch_for_apply;
-use crate::{LocalSessions, Settings};
-
-/// The work that is done before the replies are flushed, see [`Pending::cost`].
-const APPLY_SLICE: usize = 128;
+use crate::write::pipeline::Pipeline;
+use crate::write::prefetch::prefetch_for_prep;
+use crate::{
+    EnsembleSettings, Input, LocalSessions, LogBatch, Notice, Now, Output, Restored, Settings,
+};
 
 /// A server: it orders or follows, logs, applies and answers.
 ///
@@ -37,39 +57,64 @@ const APPLY_SLICE: usize = 128;
 /// [`Peer::poll_output`].
 #[derive(Debug)]
 pub struct Peer {
-    pub(crate) settings: Settings,
-    pub(crate) rules: Arc<Rules>,
-    /// The table of users and roles that was last looked at, and how long it holds.
-    pub(crate) access_generation: u64,
-    pub(crate) access_validity: rbac::Validity,
-    pub(crate) sessions: Sessions,
-    pub(crate) expiry_grace: ExpiryGrace,
-    pub(crate) containers: ContainerManager,
+    settings: Settings,
+    rules: Arc<Rules>,
+    access_table: TableTracker,
+    sessions: Sessions,
+    expiry_grace: ExpiryGrace,
+    containers: ContainerManager,
     /// Assigns zxids in a standalone server.
-    pub(crate) proposals: Proposals,
+    proposals: Proposals,
     /// `None` in a standalone server.
-    pub(crate) ensemble: Option<Box<Ensemble>>,
-    pub(crate) outstanding: Outstanding,
-    /// Everything that waits for its turn, in the order in which it will be answered.
-    pub(crate) pending: VecDeque<Pending>,
-    pub(crate) read_barriers: ReadBarriers,
-    pub(crate) plans: crate::clickhouse::Plans,
-    pub(crate) log: LogBatch,
-    pub(crate) to_io: Vec<IoBatch>,
-    pub(crate) snapshot: Option<Snapshot>,
-    pub(crate) ended_snapshot: Option<EndedSnapshot>,
-    pub(crate) snapshots: SnapshotPolicy,
-    pub(crate) checkpoints: Checkpoints,
-    is_checkpoint_due: bool,
-    pub(crate) fan_out: FanOut,
-    pub(crate) memory: MemoryBudget,
-    pub(crate) recorder: Recorder,
-    pub(crate) writers: Writers,
-    pub(crate) notices: Vec<Notice>,
+    ensemble: Option<Box<Ensemble>>,
+    outstanding: Outstanding,
+    pipeline: Pipeline,
+    read_barriers: ReadBarriers,
+    log: LogBatch,
+    outbox: Outbox,
+    snapshots: SnapshotPolicy,
+    checkpoints: Checkpoints,
+    memory: MemoryBudget,
+    recorder: Recorder,
+    writers: Writers,
+    notices: Vec<Notice>,
     /// The time of the last input.
-    pub(crate) now: Now,
-    /// What the tree held then.
+    now: Now,
+    /// The tree's last zxid at the time of the last input.
     applied: Zxid,
+}
+
+/// The parts that only a member of an ensemble has.
+#[derive(Debug)]
+struct Ensemble {
+    me: ServerId,
+    member: Member,
+    /// Changes only while the member's outputs are handled, so each output finds the role that
+    /// made it. The member itself may be further ahead.
+    role: Role,
+    history: StoredHistory,
+    read_only: ReadOnly,
+    queues: SessionQueues,
+    reconnects: Reconnects,
+    kept: KeptClients,
+    reconfigurations: Reconfigurations,
+    /// The outputs that precede all others, in order.
+    outputs: VecDeque<Output>,
+}
+
+/// The server that orders client requests.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Authority {
+    /// This server, alone.
+    Alone,
+    /// This server, with its followers.
+    Leader,
+    /// The leader that this server follows.
+    Another,
+    /// None: the server is read-only.
+    ReadOnly,
+    /// None: the server serves no clients.
+    Nobody,
 }
 
 impl Peer {
@@ -85,8 +130,6 @@ impl Peer {
         for (id, timeout_ms) in restored.sessions {
             sessions.restore(id, timeout_ms, now.monotonic_ms);
         }
-        let mut to_io = Vec::new();
-        to_io.resize_with(usize::from(settings.io_threads), IoBatch::default);
         Peer {
             expiry_grace: ExpiryGrace::default(),
             containers: ContainerManager::new(&settings, now.monotonic_ms),
@@ -95,19 +138,13 @@ impl Peer {
             outstanding: Outstanding::new(settings.digest),
             snapshots: SnapshotPolicy::new(&settings),
             checkpoints: Checkpoints::default(),
-            is_checkpoint_due: false,
             sessions,
             rules,
-            access_generation: 0,
-            access_validity: Default::default(),
-            pending: VecDeque::new(),
+            access_table: TableTracker::default(),
+            pipeline: Pipeline::default(),
             read_barriers: ReadBarriers::default(),
-            plans: Default::default(),
             log: LogBatch::default(),
-            to_io,
-            snapshot: None,
-            ended_snapshot: None,
-            fan_out: FanOut::default(),
+            outbox: Outbox::new(settings.io_threads),
             memory: MemoryBudget::new(&settings),
             recorder: Recorder::default(),
             writers: Writers::new(settings.seed),
@@ -142,7 +179,7 @@ impl Peer {
         let ensemble = Ensemble::new(ensemble, timeline, now.monotonic_ms);
         peer.ensemble = Some(Box::new(ensemble));
         if has_failed_check {
-            peer.feed(zab::member::Input::FailedCheck);
+            peer.feed(member::Input::FailedCheck);
         }
         peer
     }
@@ -158,7 +195,7 @@ impl Peer {
         }
         self.now = now;
         self.applied = tree.last_processed();
-        self.snapshots.now_ms = now.monotonic_ms;
+        self.snapshots.set_time(now.monotonic_ms);
         self.update_access_control();
         if let Some(input) = self.hold(input) {
             self.dispatch(input, tree);
@@ -169,55 +206,12 @@ impl Peer {
         self.advance_read_barriers(tree);
         // A mismatch is asked about again after the backoff, even if no more writes come.
         self.verify_tree(tree);
-        self.is_checkpoint_due |= self.checkpoints.poll(now.monotonic_ms, self.committed_upto());
-    }
-
-    pub(crate) fn dispatch(&mut self, input: Input, tree: &DataTree) {
-        match input {
-            Input::Connect(connect) => self.connect(&connect, tree),
-            Input::Requests(batch) => {
-                for request in batch.items {
-                    let body = &batch.bytes[request.body.clone()];
-                    self.client_request(request, body, tree);
-                }
-            }
-            Input::ReadBarrier { io, number } => {
-                self.read_barriers.request(Waiter::Io { io, number })
-            }
-            Input::Closed { conn, last_seen_ms } => self.closed(conn, last_seen_ms),
-            Input::Activity { conn, last_seen_ms } => self.activity(conn, last_seen_ms, tree),
-            Input::Active { conns } => self.active(&conns),
-            Input::LogDurable { upto } => self.log_durable(upto),
-            Input::SnapshotEnded => self.snapshots.ended = true,
-            Input::SnapshotWritten { zxid, bytes, digest } => {
-                self.snapshot_written(zxid, bytes, digest)
-            }
-            Input::SnapshotWanted => self.snapshots.wanted = true,
-            Input::Reconfigure(request) => self.reconfigure(*request, tree),
-            Input::CloseSession(session) => self.close_session(session, tree),
-            Input::Member(input) => self.handle_member_input(input, tree),
-            Input::Drained => self.drained(tree),
-            Input::Reloaded(restored) => self.reloaded(*restored),
-            Input::Purged { first } => self.purged(first),
-            Input::LogUnreadable { after } => self.log_unreadable(after),
-            Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
-            Input::Timeout => self.member_timeout(tree),
-        }
-    }
-
-    /// The rules that it was made with.
-    pub fn rules(&self) -> &Rules {
-        &self.rules
-    }
-
-    /// Whether a session exists here, also if it is being closed.
-    pub fn has_session(&self, session: SessionId) -> bool {
-        self.sessions.contains(session)
+        self.checkpoints.update(now.monotonic_ms, self.committed_upto());
     }
 
     /// Whether [`Peer::apply`] has work.
     pub fn wants_apply(&self) -> bool {
-        self.pending.front().is_some_and(|first| self.is_ready(first))
+        self.pipeline.has_ready(self.committed_upto())
             || self.may_begin_serving()
             || self.has_due(self.applied)
             || self.wants_snapshot()
@@ -230,76 +224,33 @@ impl Peer {
     /// before any other read: a watch event must not arrive after the data it announces.
     pub fn apply(&mut self, tree: &mut DataTree, watches: &mut Watches) {
         self.apply_slice(tree, watches);
-        self.distribute_events();
+        if let Some(notice) = self.outbox.distribute_events() {
+            self.notices.push(notice);
+        }
         self.advance_leader_change(tree);
         self.advance_read_barriers(tree);
     }
 
-    fn apply_slice(&mut self, tree: &mut DataTree, watches: &mut Watches) {
-        // A sync that is done comes before the transactions that follow it.
-        self.answer_due(tree, watches);
-        let mut cost = 0;
-        let ready = self.pending.iter().take_while(|next| {
-            cost += next.cost();
-            cost - next.cost() < APPLY_SLICE && self.is_ready(next)
-        });
-        prefetch_for_apply(ready, tree);
-        let mut left = APPLY_SLICE;
-        while let Some(next) = self.pending.pop_front() {
-            if !self.is_ready(&next) {
-                self.pending.push_front(next);
-                break;
-            }
-            if left == 0 {
-                return self.pending.push_front(next);
-            }
-            left = left.saturating_sub(next.cost());
-            match next {
-                Pending::Txn { record, origin } => {
-                    self.read_barriers.on_commit(&record);
-                    let origin = origin.or_else(|| self.answered_here(&record, tree, watches));
-                    self.apply_txn(&record, origin, tree, watches);
-                    self.answer_queued(record.header.client_id, tree, watches);
-                }
-                other => self.answer_in_turn(other, tree, watches),
-            }
-        }
-        self.answer_due(tree, watches);
-        self.verify_tree(tree);
-        self.leave_leader_without_access_control();
-        self.drain_member_outputs(tree);
-        if self.may_begin_serving() {
-            self.begin_serving(tree, watches);
-        }
-        if self.wants_snapshot() {
-            self.snapshot(tree);
-        }
-    }
-
     /// The next thing to do for the driver.
     pub fn poll_output(&mut self) -> Option<Output> {
-        if let Some(output) = self.ensemble.as_mut().and_then(|ensemble| ensemble.wants.pop_front())
+        if let Some(output) =
+            self.ensemble.as_mut().and_then(|ensemble| ensemble.outputs.pop_front())
         {
             return Some(output);
         }
         if !self.log.is_empty() {
             return Some(Output::Append(self.log.take()));
         }
-        if std::mem::take(&mut self.is_checkpoint_due) {
+        if self.checkpoints.take_due() {
             return Some(Output::Checkpoint { committed: self.committed_upto() });
         }
-        if let Some(snapshot) = self.snapshot.take() {
-            return Some(Output::Snapshot(snapshot));
-        }
-        if let Some(ended) = self.ended_snapshot.take() {
-            return Some(Output::SnapshotEnded(ended));
+        if let Some(output) = self.snapshots.poll_output() {
+            return Some(output);
         }
         if let Some(notice) = self.notices.pop() {
             return Some(Output::Notice(notice));
         }
-        let io = self.to_io.iter().position(|batch| !batch.items.is_empty())?;
-        let batch = self.to_io[io].take();
-        Some(Output::ToIo { io: io as u16, batch })
+        self.outbox.poll()
     }
 
     /// When [`Input::Timeout`] is due, on the monotonic clock.
@@ -309,22 +260,58 @@ impl Peer {
             member,
             self.next_timer_ms(),
             self.checkpoints.due_ms(),
-            self.next_pause_timer_ms(),
-            self.next_access_timer_ms(),
+            self.ensemble.as_ref().and_then(|ensemble| ensemble.kept.due_ms()),
+            self.access_table.due_ms(self.now),
         ]
         .into_iter()
         .flatten()
         .min()
     }
 
+    /// Prefetches the nodes that the next inputs write. It only affects speed.
+    pub fn prefetch<'a>(&self, inputs: impl Iterator<Item = &'a Input>, tree: &DataTree) {
+        if self.state() == ServerState::Leading {
+            prefetch_for_prep(inputs, tree);
+        }
+    }
+
     /// Reports the memory that the driver holds, which counts towards the memory limit.
     pub fn set_driver_memory(&mut self, bytes: usize) {
-        self.memory.driver_bytes = bytes;
+        self.memory.set_driver_bytes(bytes);
+    }
+
+    /// Sets whether [`Peer::apply`] keeps what it applies for [`Peer::take_applied`].
+    pub fn record_applied(&mut self, is_on: bool) {
+        self.recorder.set_on(is_on);
+    }
+
+    /// What was recorded since the last call, in order.
+    pub fn take_applied(&mut self) -> impl Iterator<Item = AppliedTxns> {
+        self.recorder.take()
+    }
+
+    /// How far the history reaches.
+    pub fn commit_state(&self, tree: &DataTree) -> CommitState {
+        let applied = tree.last_processed();
+        // A standalone server applies only what is durable.
+        let durable = self.ensemble.as_ref().map_or(applied, |ensemble| ensemble.history.durable());
+        CommitState { is_serving: self.is_tree_decided(), applied, durable }
+    }
+
+    /// The rules that it was made with.
+    pub fn rules(&self) -> &Rules {
+        &self.rules
+    }
+
+    /// Whether a session exists here, also if it is being closed.
+    pub fn has_session(&self, session: SessionId) -> bool {
+        self.sessions.contains(session)
     }
 
     /// The memory that the peer holds.
     pub fn memory(&self) -> PeerMemory {
-        PeerMemory::new(self.sessions.len(), self.fan_out.memory_bytes(), self.held_bytes())
+        let held_bytes = self.ensemble.as_ref().map_or(0, |ensemble| ensemble.kept.memory_bytes());
+        PeerMemory::new(self.sessions.len(), self.outbox.event_bytes(), held_bytes)
     }
 
     /// The sessions, by id.
@@ -357,14 +344,22 @@ impl Peer {
 
     /// How many requests wait for their turn.
     pub fn outstanding(&self) -> usize {
-        self.pending.len()
+        self.pipeline.len()
     }
 
     /// The last zxid given out, or received from the leader.
     pub fn last_proposed(&self) -> Zxid {
         match &self.ensemble {
             None => self.proposals.proposed(),
-            Some(ensemble) => ensemble.last(),
+            Some(ensemble) => ensemble.history.last(),
+        }
+    }
+
+    /// The last transaction that is known as committed.
+    pub fn committed_upto(&self) -> Zxid {
+        match &self.ensemble {
+            None => self.proposals.committed(),
+            Some(ensemble) => ensemble.history.committed(),
         }
     }
 
@@ -375,31 +370,168 @@ impl Peer {
 
     /// What this server does in its ensemble; a standalone server leads itself.
     pub fn state(&self) -> ServerState {
-        self.ensemble.as_ref().map_or(ServerState::Leading, |ensemble| ensemble.state())
+        self.ensemble.as_ref().map_or(ServerState::Leading, |ensemble| ensemble.member.state())
     }
 
-    fn is_ready(&self, pending: &Pending) -> bool {
-        match pending {
-            Pending::Txn { record, .. } => record.header.zxid <= self.committed_upto(),
-            _ => true,
+    /// Whether writes can be decided: alone, as a leader, or through one.
+    pub fn has_leader(&self) -> bool {
+        !matches!(self.authority(), Authority::ReadOnly | Authority::Nobody)
+    }
+
+    /// How many sessions reconnect here and wait for the leader's answer.
+    pub fn pending_revalidations(&self) -> usize {
+        if self.learning().is_some() { self.ensemble().reconnects.sessions().len() } else { 0 }
+    }
+
+    /// The result of [`Input::Reconfigure`], once there is one.
+    pub fn reconfigure_outcome(&self, token: u64) -> Option<ErrorCode> {
+        self.ensemble.as_ref()?.reconfigurations.outcome(token)
+    }
+
+    /// Panics unless the parts are consistent, each in itself and with the others. It scans all
+    /// sessions and waiting requests, so it is for the simulator and for tests.
+    pub fn assert_invariants(&self) {
+        self.sessions.assert_invariants();
+        self.outstanding.assert_invariants();
+        self.pipeline.assert_invariants();
+        self.memory.assert_invariants();
+        if let Some(ensemble) = &self.ensemble {
+            ensemble.assert_invariants();
         }
     }
 
-    /// The last transaction that is known as committed.
-    pub fn committed_upto(&self) -> Zxid {
-        match &self.ensemble {
-            None => self.proposals.committed(),
-            Some(ensemble) => ensemble.committed,
+    fn dispatch(&mut self, input: Input, tree: &DataTree) {
+        match input {
+            Input::Connect(connect) => self.connect(connect, tree),
+            Input::Requests(batch) => self.client_requests(batch, tree),
+            Input::ReadBarrier { io, number } => {
+                self.read_barriers.request(Waiter::Io { io, number })
+            }
+            Input::Closed { conn, last_seen_ms } => self.closed(conn, last_seen_ms),
+            Input::Activity { conn, last_seen_ms } => self.activity(conn, last_seen_ms, tree),
+            Input::Active { conns } => self.active(&conns),
+            Input::LogDurable { upto } => self.log_durable(upto),
+            Input::SnapshotEnded => self.snapshots.writing_ended(),
+            Input::SnapshotWanted => self.snapshots.want(),
+            Input::CloseSession(session) => self.close_session(session, tree),
+            Input::Reloaded(restored) => self.reloaded(*restored),
+            // The driver may send the remaining inputs to a standalone server too.
+            _ if self.ensemble.is_none() => {}
+            Input::SnapshotWritten { zxid, bytes, digest } => {
+                self.ensemble_mut().history.snapshot_written(zxid, bytes, digest)
+            }
+            Input::Reconfigure(request) => self.reconfigure(*request, tree),
+            Input::Member(input) => self.handle_member_input(input, tree),
+            Input::Drained => self.drained(tree),
+            Input::Purged { first } => self.ensemble_mut().history.purged(first),
+            Input::LogUnreadable { after } => {
+                self.ensemble_mut().history.log_unreadable(after);
+                self.replace_files_upto(after);
+            }
+            Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
+            Input::Timeout => self.member_timeout(tree),
         }
     }
 
-    fn wants_snapshot(&self) -> bool {
-        self.snapshots.ended || (self.snapshots.due() && self.is_tree_decided())
+    fn authority(&self) -> Authority {
+        let Some(ensemble) = &self.ensemble else { return Authority::Alone };
+        match &ensemble.role {
+            Role::Idle if ensemble.read_only.is_on() => Authority::ReadOnly,
+            _ if !ensemble.role.is_serving() => Authority::Nobody,
+            Role::Idle => Authority::Nobody,
+            Role::Leading(_) => Authority::Leader,
+            Role::Learning(_) => Authority::Another,
+        }
+    }
+
+    /// The epoch that this server leads or follows.
+    fn current_epoch(&self) -> Option<Epoch> {
+        let member = self.member()?;
+        let led = member.leader().and_then(|leader| leader.established());
+        led.or(member.learner().map(|(learner, _)| learner.epoch()))
     }
 
     /// Whether everything in the tree is committed. Of a member that is known while it serves.
-    pub(crate) fn is_tree_decided(&self) -> bool {
+    fn is_tree_decided(&self) -> bool {
         planted!(SnapshotOfUncommitted => return true);
-        self.ensemble.as_ref().is_none_or(|ensemble| ensemble.is_serving())
+        self.ensemble.as_ref().is_none_or(|ensemble| ensemble.role.is_serving())
+    }
+
+    /// The parts of a member, for code that a standalone server never runs.
+    fn ensemble(&self) -> &Ensemble {
+        self.ensemble.as_ref().expect("only a member of an ensemble gets here")
+    }
+
+    fn ensemble_mut(&mut self) -> &mut Ensemble {
+        self.ensemble.as_mut().expect("only a member of an ensemble gets here")
+    }
+
+    fn is_leading(&self) -> bool {
+        self.ensemble.as_ref().is_some_and(|ensemble| matches!(ensemble.role, Role::Leading(_)))
+    }
+
+    fn learning(&self) -> Option<&Learning> {
+        match &self.ensemble.as_ref()?.role {
+            Role::Learning(learning) => Some(learning),
+            Role::Idle | Role::Leading(_) => None,
+        }
+    }
+
+    /// The leader's state, for code that has checked the role or handles an output of the leader.
+    fn expect_leading(&mut self) -> &mut Leading {
+        match &mut self.ensemble_mut().role {
+            Role::Leading(leading) => leading,
+            Role::Idle | Role::Learning(_) => unreachable!("only a leader gets here"),
+        }
+    }
+
+    /// The learner's state, for code that has checked the role or handles an output of the learner.
+    fn expect_learning(&mut self) -> &mut Learning {
+        match &mut self.ensemble_mut().role {
+            Role::Learning(learning) => learning,
+            Role::Idle | Role::Leading(_) => unreachable!("only a learner gets here"),
+        }
+    }
+
+    /// What the server that this one follows has announced; nothing if it follows none.
+    fn upstream(&self) -> Upstream {
+        let learner = self.member().and_then(Member::learner);
+        learner.map(|(learner, _)| learner.upstream()).unwrap_or_default()
+    }
+}
+
+impl Ensemble {
+    fn new(settings: EnsembleSettings, timeline: Timeline, now_ms: i64) -> Self {
+        let member = match settings.view {
+            Some(view) => Member::dynamic(settings.me, settings.member, view),
+            None => Member::new(settings.me, settings.member, settings.quorums, settings.config),
+        };
+        Ensemble {
+            me: settings.me,
+            member: member.with_former_members(settings.former_members),
+            role: Role::Idle,
+            history: StoredHistory::new(timeline, settings.recovered),
+            read_only: ReadOnly::new(settings.read_only_after_ms, now_ms),
+            queues: SessionQueues::default(),
+            reconnects: Reconnects::default(),
+            kept: KeptClients::new(settings.member.limits),
+            reconfigurations: Reconfigurations::default(),
+            outputs: VecDeque::new(),
+        }
+    }
+
+    fn assert_invariants(&self) {
+        self.kept.assert_invariants();
+        self.queues.assert_invariants();
+        if self.kept.paused_epoch().is_some() {
+            assert!(!self.role.is_serving(), "a pause ends when the next role serves");
+            assert!(!self.read_only.is_on(), "read-only mode keeps no client");
+            assert!(!self.history.is_staging(), "no client is kept through a snapshot");
+        }
+        match &self.role {
+            Role::Idle => assert!(self.reconnects.is_empty(), "no reconnect outlives its role"),
+            Role::Leading(leading) => leading.assert_invariants(),
+            Role::Learning(_) => {}
+        }
     }
 }

@@ -3,7 +3,7 @@
 //! The caller holds the tree still for the whole call, so that setting a watch is one step with
 //! the read that sets it, and the reply's zxid is the state that was read.
 
-pub(crate) mod children_page;
+mod children_page;
 pub(crate) mod fence;
 pub(crate) mod linearizable;
 pub(crate) mod reply_body;

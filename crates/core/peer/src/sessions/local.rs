@@ -3,118 +3,76 @@
 
 use proto::clickhouse::Operation;
 use proto::jute::Reader;
-use proto::{CreateMode, ErrorCode, OpCode, Request, SessionId, SubRequest, Txn};
-use tree::DataTree;
+use proto::{CreateMode, ErrorCode, OpCode, Request, SubRequest};
 
-use crate::peer::clients::Authority;
+use crate::sessions::table::Sessions;
 use crate::write::pending::{Origin, Pending};
-use crate::write::propose::{Prepared, Submission};
-use crate::{Forwarded, LocalSessions, Peer};
+use crate::{Forwarded, LocalSessions, Settings};
 
-impl Peer {
-    /// Whether a request whose turn has come is still to be done: for a local session some end
-    /// here.
-    pub(crate) fn passes_local_session_check(
-        &mut self,
-        authority: Authority,
-        request: &Forwarded,
-        body: &[u8],
-        tree: &DataTree,
-    ) -> bool {
-        !self.sessions.is_local(request.session)
-            || !self.affects_local_session(authority, request, body)
-            || self.close_or_upgrade_local(authority, request, tree)
+/// What happens to a request, given that its session may be local.
+pub(crate) enum LocalRequest {
+    /// The request is handled like that of a global session.
+    Proceed,
+    /// The session has to be created as a global one, and then the request proceeds.
+    Upgrade { timeout_ms: i32 },
+    /// The request ends on this server with this answer.
+    Answer(Pending),
+}
+
+/// Decides about a request whose turn has come, and marks a local session as closing or global.
+/// A read-only server upgrades no session.
+pub(crate) fn decide(
+    sessions: &mut Sessions,
+    settings: &Settings,
+    is_read_only: bool,
+    request: &Forwarded,
+    body: &[u8],
+) -> LocalRequest {
+    if !sessions.is_local(request.session) {
+        return LocalRequest::Proceed;
     }
-
-    fn affects_local_session(
-        &self,
-        authority: Authority,
-        request: &Forwarded,
-        body: &[u8],
-    ) -> bool {
-        request.op == OpCode::CloseSession
-            || (authority != Authority::ReadOnly && self.wants_ephemeral(request.op, body))
+    let is_close = request.op == OpCode::CloseSession;
+    let needs_upgrade = !is_read_only && wants_ephemeral(settings, request.op, body);
+    if !is_close && !needs_upgrade {
+        return LocalRequest::Proceed;
     }
+    let origin = Origin::of(request);
+    let Some(timeout_ms) = sessions.open_timeout_ms(origin.session) else {
+        // The session is closing, so it must not be upgraded any more.
+        return LocalRequest::Answer(Pending::Refusal { origin, err: ErrorCode::SessionExpired });
+    };
+    if is_close {
+        sessions.set_closing(origin.session);
+        LocalRequest::Answer(Pending::CloseLocal { origin })
+    } else if settings.local_sessions == LocalSessions::Upgrading {
+        sessions.set_local(origin.session, false);
+        LocalRequest::Upgrade { timeout_ms }
+    } else {
+        LocalRequest::Answer(Pending::Refusal { origin, err: ErrorCode::EphemeralOnLocalSession })
+    }
+}
 
-    fn wants_ephemeral(&self, op: OpCode, body: &[u8]) -> bool {
-        let is_ephemeral =
-            |flags| CreateMode::from_flags(flags).is_some_and(CreateMode::is_ephemeral);
-        let mut reader = Reader::with_limits(body, self.settings.limits);
-        let mut decode = || Request::decode_in(self.settings.dialect, op, &mut reader);
-        match op {
-            OpCode::Create | OpCode::Create2 | OpCode::CreateIfNotExists => match decode() {
-                Ok(
-                    Request::Create(create)
-                    | Request::ClickHouse(Operation::CreateIfNotExists(create)),
-                ) => is_ephemeral(create.flags),
-                _ => false,
-            },
-            OpCode::Multi => match decode() {
-                Ok(Request::Multi(multi)) => multi.parts.iter().any(|part| match part {
-                    SubRequest::Create(create)
-                    | SubRequest::ClickHouse(Operation::CreateIfNotExists(create)) => {
-                        is_ephemeral(create.flags)
-                    }
-                    _ => false,
-                }),
-                _ => false,
-            },
+fn wants_ephemeral(settings: &Settings, op: OpCode, body: &[u8]) -> bool {
+    let is_ephemeral = |flags| CreateMode::from_flags(flags).is_some_and(CreateMode::is_ephemeral);
+    let mut reader = Reader::with_limits(body, settings.limits);
+    let mut decode = || Request::decode_in(settings.dialect, op, &mut reader);
+    match op {
+        OpCode::Create | OpCode::Create2 | OpCode::CreateIfNotExists => match decode() {
+            Ok(
+                Request::Create(create) | Request::ClickHouse(Operation::CreateIfNotExists(create)),
+            ) => is_ephemeral(create.flags),
             _ => false,
-        }
-    }
-
-    /// Ends the session here, or makes it global, or says why it cannot have an ephemeral node.
-    /// Gives whether the request itself is still to be done.
-    fn close_or_upgrade_local(
-        &mut self,
-        authority: Authority,
-        request: &Forwarded,
-        tree: &DataTree,
-    ) -> bool {
-        let origin = Origin::of(request);
-        let Some(timeout_ms) = self.sessions.open_timeout_ms(origin.session) else {
-            // The session is closing, so it must not be upgraded any more.
-            let err = ErrorCode::SessionExpired;
-            self.answer_locally(authority, origin.session, Pending::Refusal { origin, err });
-            return false;
-        };
-        let answer = match (request.op, self.settings.local_sessions) {
-            (OpCode::CloseSession, _) => {
-                self.sessions.set_closing(origin.session);
-                Pending::CloseLocal { origin }
-            }
-            (_, LocalSessions::Upgrading) => {
-                self.make_global(authority, origin.session, timeout_ms, tree);
-                return true;
-            }
-            _ => Pending::Refusal { origin, err: ErrorCode::EphemeralOnLocalSession },
-        };
-        self.answer_locally(authority, origin.session, answer);
-        false
-    }
-
-    fn answer_locally(&mut self, authority: Authority, session: SessionId, answer: Pending) {
-        match authority {
-            Authority::Another => self.answer_after_waiting(session, answer),
-            Authority::ReadOnly => self.answer_undecided(answer),
-            _ => self.pending.push_back(answer),
-        }
-    }
-
-    fn make_global(
-        &mut self,
-        authority: Authority,
-        session: SessionId,
-        timeout_ms: i32,
-        tree: &DataTree,
-    ) {
-        self.sessions.set_local(session, false);
-        match authority {
-            Authority::Another => self.request_upgrade(session, timeout_ms),
-            _ => {
-                let what = Prepared::Txn(Txn::CreateSession { timeout_ms });
-                self.propose(tree, Submission::by_server(session, what));
-            }
-        }
+        },
+        OpCode::Multi => match decode() {
+            Ok(Request::Multi(multi)) => multi.parts.iter().any(|part| match part {
+                SubRequest::Create(create)
+                | SubRequest::ClickHouse(Operation::CreateIfNotExists(create)) => {
+                    is_ephemeral(create.flags)
+                }
+                _ => false,
+            }),
+            _ => false,
+        },
+        _ => false,
     }
 }

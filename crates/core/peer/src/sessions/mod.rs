@@ -2,4 +2,5 @@
 
 pub(crate) mod expiry_grace;
 pub(crate) mod local;
+pub(crate) mod reconnects;
 pub(crate) mod table;

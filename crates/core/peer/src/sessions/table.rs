@@ -141,6 +141,13 @@ impl Sessions {
         id
     }
 
+    /// As [`Sessions::open`], for a session that the server itself uses.
+    pub(crate) fn open_unconnected(&mut self, timeout_ms: i32, now_ms: i64) -> SessionId {
+        let id = self.allocate_id();
+        self.track(id, timeout_ms, None, Some(Owner::Here), now_ms);
+        id
+    }
+
     /// Serves a session that this server does not know, until a role begins.
     pub(crate) fn adopt(&mut self, id: SessionId, timeout_ms: i32, conn: ConnId, now_ms: i64) {
         self.track(id, timeout_ms, Some(conn), Some(Owner::Here), now_ms);
@@ -217,9 +224,8 @@ impl Sessions {
         if !self.by_id.contains_key(&id) {
             self.track(id, timeout_ms, None, None, now_ms);
         }
-        if let Some(session) = self.by_id.get_mut(&id) {
-            session.committed_timeout_ms = Some(timeout_ms);
-        }
+        let session = self.by_id.get_mut(&id).expect("the session is tracked now");
+        session.committed_timeout_ms = Some(timeout_ms);
     }
 
     /// Its closeSession is applied; returns the connection it had.
@@ -461,7 +467,7 @@ impl Sessions {
         loop {
             let id = self.pop_due(now_ms)?;
             let later = self.round_up(now_ms);
-            let Some(session) = self.by_id.get_mut(&id) else { continue };
+            let session = self.by_id.get_mut(&id).expect("a removed session is unscheduled");
             // A closing session waits for its closeSession to be applied, nothing more.
             if session.closing {
                 continue;
@@ -538,13 +544,30 @@ impl Sessions {
         self.by_id.len()
     }
 
+    pub(crate) fn assert_invariants(&self) {
+        for (id, session) in &self.by_id {
+            if let Some(conn) = session.conn {
+                assert_eq!(self.of(conn), Some(*id), "a connection leads to its session");
+                assert_eq!(session.owner, Some(Owner::Here), "a connected session is owned here");
+            }
+        }
+        for (at_ms, bucket) in &self.by_expiry {
+            assert!(!bucket.is_empty(), "an empty bucket would hide the later ones");
+            for id in bucket {
+                let expires_ms = self.by_id.get(id).map(|session| session.expires_ms);
+                assert_eq!(expires_ms, Some(*at_ms), "a session is scheduled only for its expiry");
+            }
+        }
+        assert_eq!(self.ended.ids.len(), self.ended.until_ms.len(), "ended sessions are forgotten");
+    }
+
     /// The first multiple of the tick after `time_ms` (`ExpiryQueue.roundToNextInterval`).
     fn round_up(&self, time_ms: i64) -> i64 {
         round_up(time_ms, self.tick_ms)
     }
 
     fn reschedule(&mut self, id: SessionId, at_ms: i64) {
-        let Some(session) = self.by_id.get_mut(&id) else { return };
+        let session = self.by_id.get_mut(&id).expect("the caller has found the session");
         let old_ms = std::mem::replace(&mut session.expires_ms, at_ms);
         self.unschedule(id, old_ms);
         self.by_expiry.entry(at_ms).or_default().insert(id);

@@ -101,11 +101,18 @@ pub(crate) struct MemoryBudget {
     limit_bytes: Option<usize>,
     reserved_bytes: usize,
     /// What the driver holds: watches, connections and their buffers.
-    pub(crate) driver_bytes: usize,
+    driver_bytes: usize,
     /// The growth by transactions that are not applied yet, and its sum.
-    proposed: VecDeque<(Zxid, i64)>,
+    proposed: VecDeque<Proposed>,
     proposed_bytes: i64,
     exceeded: Option<Exceeded>,
+}
+
+/// What a transaction that is not applied yet adds to the tree.
+#[derive(Debug)]
+struct Proposed {
+    zxid: Zxid,
+    bytes: i64,
 }
 
 /// The state since the limit was reached.
@@ -129,6 +136,10 @@ impl MemoryBudget {
             proposed_bytes: 0,
             exceeded: None,
         }
+    }
+
+    pub(crate) fn set_driver_bytes(&mut self, bytes: usize) {
+        self.driver_bytes = bytes;
     }
 
     fn used_bytes(&self, tree: &DataTree, own: PeerMemory, limit_bytes: usize) -> usize {
@@ -183,14 +194,14 @@ impl MemoryBudget {
 
     pub(crate) fn proposed(&mut self, zxid: Zxid, growth: MemoryGrowth) {
         if growth.total() != 0 {
-            self.proposed.push_back((zxid, growth.total()));
+            self.proposed.push_back(Proposed { zxid, bytes: growth.total() });
             self.proposed_bytes += growth.total();
         }
     }
 
     pub(crate) fn applied(&mut self, upto: Zxid) {
-        while let Some((_, bytes)) = self.proposed.pop_front_if(|(zxid, _)| *zxid <= upto) {
-            self.proposed_bytes -= bytes;
+        while let Some(applied) = self.proposed.pop_front_if(|first| first.zxid <= upto) {
+            self.proposed_bytes -= applied.bytes;
         }
     }
 
@@ -198,6 +209,11 @@ impl MemoryBudget {
     pub(crate) fn forget_proposed(&mut self) {
         self.proposed.clear();
         self.proposed_bytes = 0;
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        let sum: i64 = self.proposed.iter().map(|proposed| proposed.bytes).sum();
+        assert_eq!(self.proposed_bytes, sum, "each proposal counts until it is applied");
     }
 }
 

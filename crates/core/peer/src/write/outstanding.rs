@@ -314,6 +314,7 @@ impl Outstanding {
 
     /// Starts recording changes for rollback.
     pub(crate) fn begin(&mut self, tree: &DataTree) {
+        assert!(self.undo.is_none(), "one transaction is prepared at a time");
         let first = self.changes.first + self.changes.queue.len();
         self.undo = Some(Undo { first, digest: self.digest(tree) });
     }
@@ -337,6 +338,7 @@ impl Outstanding {
 
     /// Everything up to `zxid` is in the tree now.
     pub(crate) fn applied(&mut self, zxid: Zxid) {
+        assert!(self.undo.is_none(), "nothing is applied while a transaction is prepared");
         while self.changes.queue.front().is_some_and(|change| change.zxid <= zxid) {
             if self.changes.unlist(self.changes.first, None) {
                 self.update_sets(Some(self.changes.first), None);
@@ -350,6 +352,24 @@ impl Outstanding {
                 self.changes = Changes::default();
             }
         }
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        let Changes { queue, latest, .. } = &self.changes;
+        assert!(queue.iter().is_sorted_by_key(|change| change.zxid), "changes are in zxid order");
+        let mut ephemerals = 0;
+        for change in latest.iter().map(|number| self.changes.at(*number)) {
+            if let Some(owner) = change.owner() {
+                ephemerals += 1;
+                let is_listed = self.owned.contains(&(owner, change.path.clone()));
+                assert!(is_listed, "a proposed ephemeral ends with its session");
+            }
+            if let Some(sorted) = &self.sorted {
+                let is_listed = sorted.contains(&change.path);
+                assert_eq!(is_listed, change.state.is_some(), "removals see the proposed nodes");
+            }
+        }
+        assert_eq!(self.owned.len(), ephemerals, "a session owns no deleted or replaced node");
     }
 
     fn insert(&mut self, zxid: Zxid, path: Arc<str>, state: Option<NodeState>) {

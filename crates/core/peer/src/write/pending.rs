@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use proto::{ErrorCode, Id, OpCode, SessionId, Txn, TxnRecord};
+use proto::{ErrorCode, Id, OpCode, SessionId, Txn, TxnRecord, Zxid};
 
 use crate::clickhouse::PlanId;
 use crate::{ConnId, Connect, Forwarded};
@@ -19,6 +19,19 @@ pub(crate) enum Pending {
 }
 
 impl Pending {
+    /// The transaction, if this item is one.
+    pub(crate) fn record(&self) -> Option<&TxnRecord> {
+        match self {
+            Pending::Txn { record, .. } => Some(record),
+            Pending::Read { .. } | Pending::Refusal { .. } | Pending::CloseLocal { .. } => None,
+        }
+    }
+
+    /// Whether the item waits for no commit after `committed`.
+    pub(crate) fn is_ready(&self, committed: Zxid) -> bool {
+        self.record().is_none_or(|record| record.header.zxid <= committed)
+    }
+
     /// The work of processing it, in nodes.
     pub(crate) fn cost(&self) -> usize {
         let nodes = match self {

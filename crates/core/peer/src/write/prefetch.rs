@@ -5,22 +5,18 @@ use proto::OpCode;
 use proto::jute::Reader;
 use tree::DataTree;
 use zab::wire::FromLearner;
-use zab::{ServerState, leader, member};
+use zab::{leader, member};
 
+use crate::Input;
 use crate::write::pending::Pending;
-use crate::{Input, Peer};
 
 /// More nodes would evict the first ones from the CPU cache before they are used.
 const NODES_MAX: usize = 512;
 
-impl Peer {
-    /// Prefetches the nodes that the next inputs write. It only affects speed.
-    pub fn prefetch<'a>(&self, inputs: impl Iterator<Item = &'a Input>, tree: &DataTree) {
-        if self.state() == ServerState::Leading {
-            let paths = inputs.flat_map(requests).filter_map(|(op, body)| written_path(op, body));
-            tree.prefetch(paths.take(NODES_MAX));
-        }
-    }
+/// Prefetches the nodes that the requests in `inputs` write.
+pub(crate) fn prefetch_for_prep<'a>(inputs: impl Iterator<Item = &'a Input>, tree: &DataTree) {
+    let paths = inputs.flat_map(requests).filter_map(|(op, body)| written_path(op, body));
+    tree.prefetch(paths.take(NODES_MAX));
 }
 
 /// Prefetches the nodes of the transactions and reads that come next.

@@ -13,6 +13,9 @@ const EVENTS_MAX: u64 = 400_000;
 /// The most apply calls that a server may need after one input.
 const APPLIES_MAX: usize = 100;
 
+/// A peer's invariants are checked only at every so many events, because that scans its state.
+const EVENTS_PER_SCAN: u64 = 8;
+
 impl World {
     /// Runs until `until_ms`, `done`, or a violation.
     pub(super) fn run_until(&mut self, until_ms: i64, done: impl Fn(&World) -> bool) -> bool {
@@ -139,6 +142,9 @@ impl World {
             applies += 1;
         }
         let outputs: Vec<Output> = std::iter::from_fn(|| server.peer.poll_output()).collect();
+        if self.events.is_multiple_of(EVENTS_PER_SCAN) {
+            server.peer.assert_invariants();
+        }
         self.machine(id).server = Some(server);
         if applies == APPLIES_MAX {
             self.violated("L5 no endless work", format!("server {id} wants to apply for ever"));

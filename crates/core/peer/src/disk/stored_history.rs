@@ -1,0 +1,176 @@
+//! What an ensemble member has on its disk, tracked in memory from commands and their completions.
+//!
+//! Invariant: a leader's snapshot and the entries after it are staged beside the old history, and
+//! replace it only as a whole.
+
+use proto::jute::Reader;
+use proto::{TxnHeader, Zxid};
+use zab::Timeline;
+use zab::disk::{Durable, SnapshotOrigin};
+use zab::history::{History, RecordHash};
+use zab::leader::Item;
+use zab::member::Recovered;
+use zab::wire::ProposedTxn;
+
+use crate::StorageCommand;
+
+/// The history of a member, and how much of it is durable and committed.
+#[derive(Debug)]
+pub(crate) struct StoredHistory {
+    timeline: Timeline,
+    /// The history that is to replace `timeline`, while its snapshot comes in.
+    staged: Option<Timeline>,
+    committed: Zxid,
+    durable: Zxid,
+    /// Epochs and integrity as the disk has them.
+    recovered: Recovered,
+    is_reloading: bool,
+}
+
+impl StoredHistory {
+    pub(crate) fn new(timeline: Timeline, recovered: Recovered) -> Self {
+        StoredHistory {
+            committed: timeline.snapshot_zxid().max(recovered.position.committed),
+            durable: timeline.last(),
+            timeline,
+            staged: None,
+            recovered,
+            is_reloading: false,
+        }
+    }
+
+    /// Adds a record that goes to the log: to the staged history, if there is one.
+    pub(crate) fn append(&mut self, txn: &ProposedTxn) {
+        let header = TxnHeader::decode(&mut Reader::new(&txn.record))
+            .expect("a record was made or decoded before it is logged");
+        let timeline = self.staged.as_mut().unwrap_or(&mut self.timeline);
+        timeline.append(txn.zxid, txn.record.len() as u64, RecordHash::of(&header));
+    }
+
+    pub(crate) fn commit(&mut self, upto: Zxid) {
+        self.committed = self.committed.max(upto);
+    }
+
+    /// Cuts the history after `to`. The tree, which ends at `applied`, is reloaded if it has more.
+    pub(crate) fn truncate(&mut self, to: Zxid, applied: Zxid) -> StorageCommand {
+        self.timeline.truncate(to);
+        self.committed = self.committed.min(to);
+        let reload = applied > to;
+        self.is_reloading |= reload;
+        StorageCommand::Truncate { to, reload }
+    }
+
+    /// Begins a staged history with the leader's snapshot at `zxid`.
+    pub(crate) fn stage_snapshot(&mut self, zxid: Zxid) {
+        self.staged = Some(self.timeline.restarted(zxid, 0));
+    }
+
+    /// Notes the digest of the staged snapshot, unless its role has ended meanwhile.
+    pub(crate) fn snapshot_received(&mut self, digest: i64) {
+        if let Some(staged) = &mut self.staged {
+            staged.set_snapshot_digest(staged.snapshot_zxid(), digest);
+        }
+    }
+
+    /// Replaces the history with the staged one, whose snapshot is at `zxid`.
+    pub(crate) fn install_staged(&mut self, zxid: Zxid, origin: SnapshotOrigin) {
+        if let Some(staged) = self.staged.take() {
+            self.timeline = staged;
+        }
+        self.committed = zxid;
+        self.recovered.copy_of = origin.leader;
+        self.is_reloading = true;
+    }
+
+    pub(crate) fn discard_staged(&mut self) {
+        self.staged = None;
+    }
+
+    /// Ends a reload of the tree. `found` shows which snapshot is left on the disk.
+    pub(crate) fn reloaded(&mut self, found: Option<&Timeline>) {
+        self.is_reloading = false;
+        if let Some((zxid, bytes)) = found.map(Timeline::snapshot) {
+            self.timeline.snapshot_found(zxid, bytes);
+        }
+    }
+
+    /// Notes a disk command that has completed.
+    pub(crate) fn note_durable(&mut self, durable: Durable) {
+        self.recovered.note(durable);
+        if let Durable::Log { upto }
+        | Durable::Snapshot { upto }
+        | Durable::Truncated { to: upto } = durable
+        {
+            self.durable = upto;
+        }
+    }
+
+    pub(crate) fn snapshot_written(&mut self, zxid: Zxid, bytes: u64, digest: i64) {
+        self.timeline.snapshot_written(zxid, bytes);
+        self.timeline.set_snapshot_digest(zxid, digest);
+    }
+
+    /// Notes that the log now begins with `first`.
+    pub(crate) fn purged(&mut self, first: Zxid) {
+        self.timeline.forget_before(first);
+    }
+
+    /// Notes that the log after `after` cannot be replayed for a learner.
+    pub(crate) fn log_unreadable(&mut self, after: Zxid) {
+        self.timeline.found_unreadable(after);
+    }
+
+    /// The history in force, without what is staged.
+    pub(crate) fn timeline(&self) -> &Timeline {
+        &self.timeline
+    }
+
+    /// The end of what this server has, including what is staged or not yet durable.
+    pub(crate) fn last(&self) -> Zxid {
+        self.staged.as_ref().unwrap_or(&self.timeline).last()
+    }
+
+    /// The last zxid that may be applied.
+    pub(crate) fn committed(&self) -> Zxid {
+        self.committed
+    }
+
+    /// The end of the history that the disk has last reported as durable.
+    pub(crate) fn durable(&self) -> Zxid {
+        self.durable
+    }
+
+    pub(crate) fn is_staging(&self) -> bool {
+        self.staged.is_some()
+    }
+
+    /// Whether the tree is being reloaded. It may be empty meanwhile.
+    pub(crate) fn is_reloading(&self) -> bool {
+        self.is_reloading
+    }
+
+    pub(crate) fn has_snapshot_after(&self, zxid: Zxid) -> bool {
+        self.timeline.snapshot_zxid() > zxid
+    }
+
+    /// The durable state, provided that no disk write is in flight.
+    pub(crate) fn recovered(&self) -> Recovered {
+        let mut recovered = self.recovered;
+        recovered.position.last = self.timeline.last();
+        recovered.position.committed = self.committed.min(self.timeline.last());
+        recovered
+    }
+
+    /// Names the last entry of each epoch, so that a log that is missing there is noticed. A
+    /// history may also end with a snapshot at the start of an epoch, which is no entry to send.
+    pub(crate) fn with_real_entries(&self, item: Item) -> Option<Item> {
+        let Item::Entries { after, ends } = item else { return Some(item) };
+        let upto = *ends.last()?;
+        let mut ends = self.timeline.epoch_ends(after, upto);
+        if upto.counter() > 0 && ends.last() != Some(&upto) {
+            // Its log was removed since the learner came: sending has to fail.
+            ends.push(upto);
+        }
+        (!ends.is_empty()).then_some(Item::Entries { after, ends })
+    }
+}

@@ -1,0 +1,103 @@
+//! The queue in which transactions wait for their commit, and other requests for their turn.
+//!
+//! Invariant: no transaction leaves the queue for the tree before it is committed.
+
+use std::collections::VecDeque;
+
+use proto::{TxnRecord, Zxid};
+
+use crate::write::pending::Pending;
+
+/// Everything that waits, in the order in which it will be applied and answered.
+#[derive(Debug, Default)]
+pub(crate) struct Pipeline {
+    queue: VecDeque<Pending>,
+}
+
+impl Pipeline {
+    pub(crate) fn push(&mut self, pending: Pending) {
+        self.queue.push_back(pending);
+    }
+
+    /// Queues an answer of a read-only server ahead of the transactions, which wait for a leader.
+    pub(crate) fn push_before_txns(&mut self, answer: Pending) {
+        let first_txn = self.queue.iter().position(|pending| pending.record().is_some());
+        self.queue.insert(first_txn.unwrap_or(self.queue.len()), answer);
+    }
+
+    /// Puts the undecided transactions of a reloaded log ahead of those that have arrived since.
+    pub(crate) fn prepend(&mut self, undecided: Vec<TxnRecord>) {
+        for record in undecided.into_iter().rev() {
+            self.queue.push_front(Pending::Txn { record, origin: None });
+        }
+    }
+
+    /// Takes the first item, unless it is a transaction after `committed`.
+    pub(crate) fn pop_ready(&mut self, committed: Zxid) -> Option<Pending> {
+        self.queue.pop_front_if(|first| first.is_ready(committed))
+    }
+
+    /// Drops the transactions after `to`.
+    pub(crate) fn truncate(&mut self, to: Zxid) {
+        self.queue.retain(|pending| pending.record().is_none_or(|record| record.header.zxid <= to));
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.queue.clear();
+    }
+
+    /// Keeps only the transactions, which the next leader may commit, and forgets their clients.
+    pub(crate) fn role_ended(&mut self) {
+        self.queue.retain_mut(|pending| match pending {
+            Pending::Txn { origin, .. } => {
+                *origin = None;
+                true
+            }
+            _ => false,
+        });
+    }
+
+    /// Whether [`Pipeline::pop_ready`] has an item.
+    pub(crate) fn has_ready(&self, committed: Zxid) -> bool {
+        self.queue.front().is_some_and(|first| first.is_ready(committed))
+    }
+
+    /// The first ready items, until their [`Pending::cost`] adds up to `cost_max`.
+    pub(crate) fn ready(&self, committed: Zxid, cost_max: usize) -> impl Iterator<Item = &Pending> {
+        let mut cost = 0;
+        self.queue.iter().take_while(move |next| {
+            let fits = cost < cost_max;
+            cost += next.cost();
+            fits && next.is_ready(committed)
+        })
+    }
+
+    /// Whether all transactions up to `upto` have left the queue. The tree's last zxid cannot tell,
+    /// because `upto` may be the start of an epoch.
+    pub(crate) fn has_applied(&self, upto: Zxid) -> bool {
+        self.records().next().is_none_or(|next| next.header.zxid > upto)
+    }
+
+    /// Whether a client of this server waits for any item.
+    pub(crate) fn owes_reply(&self) -> bool {
+        self.queue.iter().any(|pending| !matches!(pending, Pending::Txn { origin: None, .. }))
+    }
+
+    /// The waiting transactions, in order.
+    pub(crate) fn records(&self) -> impl Iterator<Item = &TxnRecord> {
+        self.queue.iter().filter_map(Pending::record)
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.queue.len()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.queue.is_empty()
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        let zxids = self.records().map(|record| record.header.zxid);
+        assert!(zxids.is_sorted(), "transactions wait in zxid order");
+    }
+}
