@@ -52,7 +52,7 @@ pub enum Input {
     Requests(RequestBatch),
     /// Reads wait at an I/O thread; see [`crate::BarrierQueue`].
     ReadBarrier {
-        /// Which thread.
+        /// The number of the I/O thread.
         io: u16,
         /// Comes back in [`IoItem::ReadBarrier`].
         number: u64,
@@ -80,7 +80,7 @@ pub enum Input {
     SnapshotEnded,
     /// A snapshot is on the disk whole.
     SnapshotWritten {
-        /// What it holds.
+        /// The last zxid in the snapshot.
         zxid: Zxid,
         /// Its size.
         bytes: u64,
@@ -112,12 +112,12 @@ pub enum Input {
     },
     /// Entries for a learner are missing in the logs, or damaged.
     LogUnreadable {
-        /// The position before the first that it was to get.
+        /// The position before the first entry that the learner was to get.
         after: Zxid,
     },
     /// The snapshot for a learner is missing, or damaged.
     SnapshotUnreadable {
-        /// What it should hold.
+        /// The zxid of that snapshot.
         zxid: Zxid,
     },
     /// [`crate::Peer::poll_timeout`] has passed.
@@ -200,7 +200,7 @@ pub enum Output {
     Append(LogBatch),
     /// Replies, events and commands for an I/O thread, to be processed in order.
     ToIo {
-        /// Which thread.
+        /// The number of the I/O thread.
         io: u16,
         /// The batch.
         batch: IoBatch,
@@ -280,17 +280,17 @@ pub enum StorageCommand {
     ConfirmCopy(Confirmation),
     /// Truncate the log after `to`; zero empties the disk.
     Truncate {
-        /// The last one to keep.
+        /// The last zxid to keep.
         to: Zxid,
-        /// The tree has more than that: reload it and report [`Input::Reloaded`] first.
+        /// The tree has transactions after `to`: reload it and report [`Input::Reloaded`] first.
         reload: bool,
     },
     /// Install the received snapshot and the entries appended since. Then reload the tree up to
     /// `committed`, and report [`Input::Reloaded`] first.
     Install {
-        /// What the snapshot holds.
+        /// The last zxid in the snapshot.
         zxid: Zxid,
-        /// The last entry after it.
+        /// The last log entry after the snapshot.
         upto: Zxid,
         /// The last committed zxid among them.
         committed: Zxid,
@@ -337,7 +337,7 @@ pub enum Notice {
     DigestMismatch {
         /// The transaction.
         zxid: Zxid,
-        /// How often that was so in this tree.
+        /// How many mismatches this tree has had.
         count: u64,
     },
     /// A session was inactive for its timeout and is being closed.
@@ -431,16 +431,16 @@ pub enum Notice {
     },
     /// Clients have stayed connected through a change of leader.
     ConnectionsKept {
-        /// How many.
+        /// The number of connections.
         count: usize,
         /// Whether the old leader had handed over.
         is_transfer: bool,
     },
     /// Clients were disconnected in a change of leader.
     ConnectionsNotKept {
-        /// How many.
+        /// The number of connections.
         count: usize,
-        /// Why.
+        /// The reason for closing.
         reason: crate::NotKept,
     },
     /// A client named a session that is gone, or gave a wrong password.
@@ -491,7 +491,7 @@ pub enum IoItem {
         len: usize,
         /// The large parts of the frame, which `len` leaves out.
         splices: Vec<Splice>,
-        /// Only for a write of ClickHouse's dialect.
+        /// What a write of ClickHouse's dialect has done; `None` for other requests.
         effects: Option<Box<crate::Effects>>,
         /// The request's operation.
         op: OpCode,
@@ -528,7 +528,7 @@ pub enum IoItem {
     Close {
         /// The connection.
         conn: ConnId,
-        /// Why.
+        /// The reason for closing.
         reason: CloseReason,
     },
     /// Report with [`Input::Activity`] when the connection last sent something.

@@ -16,6 +16,8 @@
 //!                                         │ Outstanding          ▼ the driver writes and syncs
 //!          Output::ToIo ◄── apply ◄── zab::Proposals ◄── Input::LogDurable
 //! ```
+//!
+//! Start with `io.rs`, then `peer/`, which wires together the parts in the other folders.
 
 pub mod auth;
 pub mod changes;

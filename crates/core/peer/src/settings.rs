@@ -1,3 +1,5 @@
+//! The part of a server's configuration that the core needs.
+
 use membership::ChangeRules;
 use proto::clickhouse::Dialect;
 use proto::jute::Limits;

@@ -12,10 +12,10 @@ use rbac::{Document, Invalid, Mode, NODE, Table};
 use thiserror::Error;
 use tree::DataTree;
 
-/// Further kinds of refusal are only counted.
+/// The most kinds of refusal that are listed; further ones are only counted.
 const REFUSALS_MAX: usize = 500;
 
-/// A handle; its clones share the state.
+/// A handle to the users and roles in force. Its clones share the state.
 #[derive(Debug, Clone, Default)]
 pub struct AccessControl(Arc<State>);
 
@@ -35,7 +35,7 @@ struct State {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Refusal {
     pub address: String,
-    /// As `scheme:name`.
+    /// The caller's identities, as `scheme:name`.
     pub identities: Vec<Box<str>>,
     /// A permission, a capability, or `login`.
     pub action: &'static str,
@@ -47,14 +47,14 @@ pub struct Refusal {
 #[derive(Debug, Clone, Default)]
 pub struct Refusals {
     pub counts: BTreeMap<Refusal, u64>,
-    /// Those for which `counts` had no room.
+    /// How many refusals found no room in `counts`.
     pub unlisted: u64,
 }
 
 /// Why the node in the tree is not in force.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum UnusableNode {
-    /// It lacks [`rbac::node_acl`].
+    /// The node lacks [`rbac::node_acl`].
     #[error("Ignoring {NODE}: it was not made by oxkeeper user or role, which will replace it")]
     Foreign,
     #[error(
@@ -65,7 +65,7 @@ pub enum UnusableNode {
 }
 
 impl AccessControl {
-    /// Whether it is enabled or in a dry run.
+    /// Whether access control is enabled or in a dry run.
     #[inline]
     pub fn is_active(&self) -> bool {
         self.0.is_active.load(Acquire)
@@ -80,7 +80,7 @@ impl AccessControl {
         zxid.0 < self.0.last_opening.load(Relaxed)
     }
 
-    /// Grows with each new table.
+    /// A number that grows with each new table.
     pub fn generation(&self) -> u64 {
         self.0.generation.load(Relaxed)
     }

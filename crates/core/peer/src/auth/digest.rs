@@ -1,3 +1,5 @@
+//! The digest scheme, whose identity is a user's name with a hash of name and password.
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use md5::Md5;

@@ -13,8 +13,14 @@ use super::AccessControl;
 #[derive(Debug, Default)]
 pub struct GrantCache {
     ids: Arc<[Id]>,
-    /// The generation of a table, and a path at which it grants READ to `ids`.
-    last: RefCell<Option<(u64, String)>>,
+    last: RefCell<Option<Grant>>,
+}
+
+/// A path at which one generation of the table grants READ to the connection.
+#[derive(Debug, Default)]
+struct Grant {
+    generation: u64,
+    top: String,
 }
 
 impl GrantCache {
@@ -30,9 +36,8 @@ impl GrantCache {
     /// Whether a node with the open ACL may be read. If not, [`super::Rules::check`] decides.
     #[inline]
     pub fn allows_read(&self, access: &AccessControl, path: &str) -> bool {
-        let is_known = |(generation, top): &(u64, String)| {
-            *generation == access.generation() && is_within(path, top)
-        };
+        let is_known =
+            |grant: &Grant| grant.generation == access.generation() && is_within(path, &grant.top);
         let is_known = self.last.borrow().as_ref().is_some_and(is_known);
         (is_known || self.look_up(access, path)) && !rbac::is_node(path.as_bytes())
     }
@@ -43,9 +48,9 @@ impl GrantCache {
         let found = table.read_access(path, &self.ids);
         if let ReadAccess::GrantedAt(granted) = found {
             let mut last = self.last.borrow_mut();
-            let (generation, top) = last.get_or_insert_default();
-            *generation = access.generation();
-            granted.clone_into(top);
+            let grant = last.get_or_insert_default();
+            grant.generation = access.generation();
+            granted.clone_into(&mut grant.top);
         }
         found != ReadAccess::NoGrant
     }

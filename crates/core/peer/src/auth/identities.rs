@@ -5,7 +5,7 @@ use proto::Id;
 use super::permissions::digest_user;
 use super::{Rules, digest_id};
 
-/// Further identities are not shown.
+/// The most identities that are shown for one connection.
 const SHOWN_MAX: usize = 4;
 /// Longer identities are cut.
 const NAME_MAX_BYTES: usize = 200;

@@ -19,12 +19,18 @@ pub(super) struct AclIndex {
     /// What all entries of the sasl scheme grant together.
     all_sasl: i32,
     networks: Networks,
-    /// Those with the prefix length 0.
+    /// The networks with the prefix length 0, which stand for everybody.
     all_addresses: Networks,
     /// An entry for each user of the digest scheme and what all of them grant, sorted by that name.
-    digest_users: Vec<(u32, i32)>,
-    /// One for each other id, sorted by hash and then by id.
+    digest_users: Vec<DigestUser>,
+    /// An entry for each id that is neither an address nor `anyone`, sorted by hash and then by id.
     users: Vec<User>,
+}
+
+struct DigestUser {
+    /// An entry with this user's name.
+    entry: u32,
+    perms: i32,
 }
 
 struct User {
@@ -51,7 +57,7 @@ impl AclIndex {
             }
             match id.scheme() {
                 "sasl" => all_sasl |= perms,
-                "digest" => digest_users.push((entry, *perms)),
+                "digest" => digest_users.push(DigestUser { entry, perms: *perms }),
                 _ => {}
             }
         }
@@ -64,11 +70,14 @@ impl AclIndex {
             is_same
         });
         users.shrink_to_fit();
-        let name = |entry: u32| digest_user(&entries[entry as usize].id);
-        digest_users.sort_unstable_by_key(|(entry, _)| name(*entry));
-        let of_one = |all: &[(u32, i32)]| (all[0].0, all.iter().fold(0, |sum, it| sum | it.1));
+        let name = |user: &DigestUser| digest_user(&entries[user.entry as usize].id);
+        digest_users.sort_unstable_by_key(name);
+        let merge = |same: &[DigestUser]| DigestUser {
+            entry: same[0].entry,
+            perms: same.iter().fold(0, |perms, user| perms | user.perms),
+        };
         let digest_users =
-            digest_users.chunk_by(|a, b| name(a.0) == name(b.0)).map(of_one).collect();
+            digest_users.chunk_by(|one, other| name(one) == name(other)).map(merge).collect();
         AclIndex { anyone, all_sasl, networks, all_addresses, digest_users, users }
     }
 
@@ -94,10 +103,10 @@ impl AclIndex {
             _ => 0,
         };
         let by_name = |user: &str| {
-            let name = |(entry, _): &(u32, i32)| digest_user(&entries[*entry as usize].id);
+            let name = |known: &DigestUser| digest_user(&entries[known.entry as usize].id);
             self.digest_users
                 .binary_search_by_key(&user, name)
-                .map_or(0, |at| self.digest_users[at].1)
+                .map_or(0, |at| self.digest_users[at].perms)
         };
         let mut named = caller.plain_ids().map(granted).chain(caller.password_users().map(by_name));
         self.anyone & caller.public != 0 || named.any(|perms| perms & caller.wanted != 0)

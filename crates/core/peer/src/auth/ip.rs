@@ -49,9 +49,10 @@ impl Networks {
 
     /// The permissions of all networks that contain the address.
     pub(super) fn granted(&self, address: &str) -> i32 {
-        let Some(address) = (!self.0.is_empty()).then(|| bytes(address)).flatten() else {
+        if self.0.is_empty() {
             return 0;
-        };
+        }
+        let Some(address) = bytes(address) else { return 0 };
         let same_family = self.0.range((address.len(), 0)..(address.len() + 1, 0));
         same_family
             .filter_map(|((_, bits), networks)| networks.get(&prefix(&address, *bits)))

@@ -26,11 +26,11 @@ struct Question<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Caller<'a> {
     pub(super) ids: &'a [Id],
-    /// Any of these bits is enough.
+    /// The permission bits asked for; any one of them is enough.
     pub(super) wanted: i32,
-    /// Those of them that an entry for everybody can give.
+    /// The bits of `wanted` that an entry for everybody can give.
     pub(super) public: i32,
-    /// With access control.
+    /// The users and roles, if they take part in the decision.
     pub(super) table: Option<&'a Table>,
 }
 
@@ -63,7 +63,7 @@ impl Rules {
         self.decide(Question { path, acl, wanted, is_child: false }, ids)
     }
 
-    /// The same for creating or deleting the node at `path`, whose parent has `acl`.
+    /// As [`Rules::check`], for creating or deleting the node at `path`, whose parent has `acl`.
     pub fn check_child(
         &self,
         path: &str,
@@ -190,17 +190,19 @@ impl Rules {
 
     fn entries_allow(&self, acl: &AclList, caller: Caller<'_>) -> bool {
         let entries = acl.entries();
-        match (entries.len() > SCANNED_ENTRIES_MAX).then(|| acl.index(AclIndex::new)).flatten() {
-            Some(index) => index.grants(entries, caller, self),
-            None => self.scan(entries, caller),
+        if entries.len() > SCANNED_ENTRIES_MAX
+            && let Some(index) = acl.index(AclIndex::new)
+        {
+            return index.grants(entries, caller, self);
         }
+        self.scan(entries, caller)
     }
 
     pub(super) fn scan(&self, entries: &[Acl], caller: Caller<'_>) -> bool {
         entries.iter().any(|Acl { perms, id }| {
             let is_public = caller.public != caller.wanted && is_everybody(id);
-            perms & if is_public { caller.public } else { caller.wanted } != 0
-                && self.matches(id, caller)
+            let wanted = if is_public { caller.public } else { caller.wanted };
+            perms & wanted != 0 && self.matches(id, caller)
         })
     }
 

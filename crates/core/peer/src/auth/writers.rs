@@ -13,7 +13,7 @@ const CACHE_MAX_BYTES: usize = 2 << 20;
 /// An identity in the cache, without its text.
 const ID_BYTES: usize = 128;
 
-/// A cache, because naming a digest identity takes a hash.
+/// The writers of recent clients. They are cached because naming a digest identity takes a hash.
 #[derive(Debug)]
 pub(crate) struct Writers {
     known: HashMap<Box<[Id]>, Option<Writer>, FixedState>,
@@ -25,7 +25,7 @@ impl Writers {
         Writers { known: HashMap::with_hasher(FixedState::with_seed(seed)), bytes: 0 }
     }
 
-    /// `None` for the server's own writes, which have no address.
+    /// The writer with these identities; `None` for the server's own writes, which have no address.
     pub(crate) fn of(&mut self, ids: &[Id], rules: &Rules) -> Option<Writer> {
         if let Some(known) = self.known.get(ids) {
             return known.clone();

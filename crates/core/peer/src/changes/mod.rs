@@ -38,8 +38,8 @@ pub struct Change {
     pub kind: ChangeKind,
     /// The node.
     pub path: Arc<str>,
-    /// Those of the node and its ancestors that not everyone could read, the root first. The ACLs
-    /// are those after the change; of a deleted node, its last.
+    /// The ACLs of the node and its ancestors that not everyone could read, the root first. The
+    /// ACLs are those after the change; of a deleted node, its last.
     pub restrictions: Vec<Restriction>,
     /// Its line in a feed, without the data. The first consumer makes it for all.
     pub encoded: OnceLock<Box<[u8]>>,

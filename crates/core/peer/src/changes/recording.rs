@@ -47,7 +47,7 @@ impl Recorder {
         self.batches.drain(..)
     }
 
-    /// Called before `record` is applied to `tree`.
+    /// Records a transaction. `tree` must be the state before it.
     pub(crate) fn record(&mut self, record: &TxnRecord, tree: &DataTree) {
         if !self.is_on {
             return;

@@ -101,8 +101,12 @@ impl<'a> MissedEvents<'a> {
         let mut frames = Vec::with_capacity(std::mem::take(&mut self.frame_bytes));
         for (number, event) in std::mem::take(&mut self.events).into_iter().enumerate() {
             if self.is_revoked(number, &event) {
-                self.data.extend(event.fires_data.then_some(event.watched));
-                self.child.extend(event.fires_child.then_some(event.watched));
+                if event.fires_data {
+                    self.data.insert(event.watched);
+                }
+                if event.fires_child {
+                    self.child.insert(event.watched);
+                }
             } else {
                 Frame::event(&mut frames, event.zxid, event.kind, &event.path);
             }

@@ -1,3 +1,5 @@
+//! Tests of the changes that transactions resolve to, and of their replay to watches.
+
 use proptest::prelude::*;
 use proto::path::is_within;
 use proto::{Acl, AddWatchMode, CreateTxn, EphemeralRules, SetWatches, Zxid};

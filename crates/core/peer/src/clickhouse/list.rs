@@ -75,7 +75,9 @@ impl Read<'_> {
                     if check().is_err() {
                         continue;
                     }
-                    parents.extend((node.child_count() > 0).then_some(id));
+                    if node.child_count() > 0 {
+                        parents.push_back(id);
+                    }
                 } else if shows_children {
                     check()?;
                 }

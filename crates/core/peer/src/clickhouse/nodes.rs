@@ -12,7 +12,8 @@ use proto::{AclList, CreateKind, CreateTxn, Data, EphemeralRules, OpCode};
 use proto::{SessionId, Txn, TxnHeader, Zxid};
 use tree::{DataTree, Watches};
 
-/// Filtered list and multi read. Keeper stopped counting when it introduced the flags.
+/// The API version that means filtered list and multi read. Keeper stopped counting when it
+/// introduced the flags.
 const API_VERSION: &[u8] = b"2";
 
 const IMPLEMENTED: [Feature; 12] = [

@@ -17,14 +17,14 @@ use crate::write::pending::Origin;
 /// What a driver cannot tell from a write of the dialect and its reply.
 #[derive(Debug)]
 pub enum Effects {
-    /// It succeeded.
+    /// The write succeeded.
     Applied {
         /// The transaction, or its parts.
         txns: Vec<Txn>,
         /// The nodes that were deleted although the request did not name them.
         descendants: Vec<Arc<str>>,
     },
-    /// The leader could not read it.
+    /// The leader could not read the write, because it lacks the dialect.
     LeaderLacksDialect,
 }
 
@@ -88,7 +88,7 @@ impl Plans {
         let steps = self.remove(origin).unwrap_or_default();
         let mut body = Vec::new();
         let effects = match err {
-            // Only such a leader gives this error, see `Prepared::unreadable_error`.
+            // Only a leader without the dialect gives this error, see `Prepared::unreadable_error`.
             ErrorCode::MarshallingError => {
                 err = ErrorCode::Unimplemented;
                 Some(Effects::LeaderLacksDialect)

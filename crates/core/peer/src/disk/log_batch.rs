@@ -1,3 +1,5 @@
+//! The records that go to the log in one write.
+
 use std::ops::Range;
 
 use bytes::BytesMut;

@@ -1,3 +1,5 @@
+//! Limits how often a snapshot replaces files that a learner could not be sent.
+
 const BACKOFF_MIN_MS: i64 = 100;
 const BACKOFF_MAX_MS: i64 = 10 * 60_000;
 /// The backoff is reset after this long without a request.
@@ -18,7 +20,7 @@ impl RepairBackoff {
         RepairBackoff { next_ms: i64::MIN, backoff_ms: BACKOFF_MIN_MS }
     }
 
-    /// Whether to make one now; then the next waits twice as long.
+    /// Whether to take a snapshot now. If so, the next one has to wait twice as long.
     pub(crate) fn admit(&mut self, now_ms: i64) -> bool {
         if now_ms < self.next_ms {
             return false;

@@ -1,3 +1,5 @@
+//! Decides when a snapshot begins, and tracks the one that is being written.
+
 use tree::{DataTree, EndedSnapshot};
 
 use crate::disk::repair_backoff::RepairBackoff;
@@ -86,7 +88,8 @@ impl SnapshotPolicy {
         self.bytes += bytes as u64;
     }
 
-    /// One is needed in place of files that cannot be read.
+    /// Asks for a snapshot in place of files that cannot be read, unless one was asked for too
+    /// recently.
     pub(crate) fn want_repair(&mut self) {
         if !self.running && !self.wanted {
             self.wanted = self.repair_backoff.admit(self.now_ms);
@@ -137,7 +140,8 @@ impl SnapshotPolicy {
         }
     }
 
-    /// Half of the limit and a random half of it, so that servers do not snapshot at once.
+    /// Draws the next thresholds between half of the limit and all of it, so that servers do not
+    /// take their snapshots at the same time.
     fn draw(&mut self) {
         self.txns_max = self.snap_count / 2 + self.next_random() % (self.snap_count / 2).max(1);
         self.bytes_max =

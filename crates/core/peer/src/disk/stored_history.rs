@@ -168,7 +168,7 @@ impl StoredHistory {
         let upto = *ends.last()?;
         let mut ends = self.timeline.epoch_ends(after, upto);
         if upto.counter() > 0 && ends.last() != Some(&upto) {
-            // Its log was removed since the learner came: sending has to fail.
+            // The log with `upto` was removed since the learner came: sending has to fail.
             ends.push(upto);
         }
         (!ends.is_empty()).then_some(Item::Entries { after, ends })

@@ -5,8 +5,9 @@ use tree::{DataTree, NodeId};
 
 use crate::write::pipeline::Pipeline;
 
-/// Of the zxids that are multiples of each of these, the newest two are named. Servers that are
-/// milliseconds apart then have one in common at any write rate.
+/// The steps at which digests are sampled. Of the zxids that are multiples of each of these, the
+/// newest two are named. Servers that are milliseconds apart then have one in common at any write
+/// rate.
 const SAMPLE_STEPS: [i64; 3] = [128, 1024, 8192];
 
 /// The tree's digest now and at some earlier zxids, the newest first.

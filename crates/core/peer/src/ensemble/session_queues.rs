@@ -107,7 +107,7 @@ impl SessionQueues {
         self.due.extend(queue.drain(..at).filter_map(|waiting| match waiting {
             // The later write has committed after all that was acknowledged before the sync.
             Waiting::Leader(asked) if asked.is_sync() => Some(asked.sync_reply()),
-            // The leader has dropped it.
+            // The leader has dropped this request, since it has answered a later one.
             Waiting::Leader(Asked { origin, .. }) => {
                 Some(Pending::Refusal { origin, err: ErrorCode::ConnectionLoss })
             }
@@ -133,7 +133,7 @@ impl SessionQueues {
         self.release(session);
     }
 
-    /// What may be answered now that a request of the session was.
+    /// Makes the requests at the front of a session's queue due, up to the next forwarded one.
     pub(crate) fn release(&mut self, session: SessionId) {
         let Some(queue) = self.waiting.get_mut(&session) else { return };
         while let Some(Waiting::Here(pending)) =
@@ -163,7 +163,7 @@ impl SessionQueues {
         }
     }
 
-    /// Takes time in proportion to the number of requests.
+    /// The memory of the waiting requests. Computing it scans them all.
     pub(crate) fn memory_bytes(&self) -> usize {
         let body_bytes = |waiting: &Waiting| match waiting {
             Waiting::Leader(asked) => asked.request.body().len(),

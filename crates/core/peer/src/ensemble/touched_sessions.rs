@@ -1,3 +1,5 @@
+//! Collects the active sessions that a learner reports to its leader, so that they do not expire.
+
 use std::collections::BTreeSet;
 
 use proto::SessionId;

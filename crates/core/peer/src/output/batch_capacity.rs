@@ -1,3 +1,5 @@
+//! Hands a batch to another thread, and preallocates the next one.
+
 /// The most that is preallocated for the next batch.
 const CAPACITY_MAX_BYTES: usize = 64 << 10;
 

@@ -173,7 +173,8 @@ fn cursors(events: &[Event], live_bytes: &Arc<AtomicUsize>) -> Vec<(ConnId, Even
     let batch = Arc::new(batch);
     let cursor = |of_one: &[(WatcherId, List)]| {
         let lists = of_one.iter().rev().map(|(_, list)| list.clone()).collect();
-        (ConnId(of_one[0].0.0), EventCursor { batch: batch.clone(), lists })
+        let (watcher, _) = of_one[0];
+        (ConnId(watcher.0), EventCursor { batch: batch.clone(), lists })
     };
     lists.chunk_by(|(one, _), (other, _)| one == other).map(cursor).collect()
 }

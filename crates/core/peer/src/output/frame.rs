@@ -1,3 +1,5 @@
+//! Writes the length-prefixed frames of the client protocol.
+
 use proto::jute::Put;
 use proto::{ErrorCode, EventKind, ReplyHeader, WatcherEvent, Zxid, xid};
 

@@ -245,7 +245,8 @@ impl Outbox {
     }
 }
 
-/// In a large number, a watcher with several matching watches counts for each.
+/// How many watchers an event has. Above [`COUNTED_EXACTLY_MAX`], a watcher with several matching
+/// watches counts once for each.
 fn watcher_count(event: &Event) -> usize {
     let sum = event.recipients.iter().map(|set| set.as_slice().len()).sum();
     if event.recipients.len() > 1 && sum <= COUNTED_EXACTLY_MAX {

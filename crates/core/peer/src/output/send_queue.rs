@@ -32,7 +32,7 @@ impl SharedBytes {
 pub struct Splice {
     /// The offset among the reply's own bytes.
     pub at: usize,
-    /// What goes there.
+    /// The bytes to insert.
     pub shared: SharedBytes,
 }
 
@@ -40,7 +40,7 @@ pub struct Splice {
 enum Part {
     Owned(Vec<u8>),
     Shared(SharedBytes),
-    /// With the connection's identities at the time of the events.
+    /// Watch events, with the connection's identities at the time of the events.
     Events(EventCursor, Arc<[Id]>),
 }
 
@@ -61,7 +61,7 @@ pub struct SendQueue {
     parts: VecDeque<Part>,
     /// How much of the first part was taken.
     taken: usize,
-    /// Follows the parts.
+    /// The frames that follow `parts`.
     tail: Vec<u8>,
     owned_bytes: usize,
     shared_bytes: usize,
@@ -159,7 +159,7 @@ impl SendQueue {
             .map(move |bytes| &bytes[std::mem::take(&mut taken)..])
     }
 
-    /// Drops so many of [`SendQueue::leading_bytes`].
+    /// Drops the first `count` of [`SendQueue::leading_bytes`].
     pub fn skip(&mut self, mut count: usize) {
         while let Some(part) = self.parts.front()
             && let Some(bytes) = part.bytes()

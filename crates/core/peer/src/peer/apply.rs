@@ -212,7 +212,8 @@ impl Peer {
         }
     }
 
-    /// Requests queued behind an answered request see exactly the state that it produced.
+    /// Answers the requests behind the session's last answered write, so that they see exactly the
+    /// state that it produced.
     fn answer_queued(&mut self, session: SessionId, tree: &DataTree, watches: &mut Watches) {
         if let Some(ensemble) = &mut self.ensemble {
             ensemble.queues.release(session);
@@ -271,7 +272,8 @@ impl Peer {
                 Waiter::Io { io, number } => {
                     self.outbox.answer_read_barrier(io, number, is_confirmed);
                 }
-                // It has been sent all that is committed. A read-only server has no observers.
+                // The observer has been sent all that is committed. A read-only server has no
+                // observers.
                 Waiter::Observer(observer) => {
                     self.feed(member::Input::Leader(leader::Input::ReadBarrierDone(observer)));
                 }
@@ -281,7 +283,7 @@ impl Peer {
 
     // Users and roles.
 
-    /// Follows a transaction that was just applied.
+    /// Reloads users and roles if the transaction that was just applied has changed their node.
     fn note_access_change(&mut self, txn: &Txn, tree: &DataTree) {
         if is_changed_by(txn) {
             if let Err(unusable) = self.rules.access.load(tree, self.now.wall_ms) {
@@ -303,7 +305,8 @@ impl Peer {
         }
     }
 
-    /// For a tree that has all commits. An older one may have missed that access control was disabled.
+    /// Leaves a leader that does not enforce users and roles. The tree must have all commits: an
+    /// older one may have missed that access control was disabled.
     fn leave_leader_without_access_control(&mut self) {
         if self.rules.access.is_enabled()
             && self.learning().is_some_and(Learning::is_synchronized)

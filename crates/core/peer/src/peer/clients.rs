@@ -148,7 +148,8 @@ impl Peer {
         origin.with_read_only.then_some(self.authority() == Authority::ReadOnly)
     }
 
-    /// The derived password stands in for one whose key has been deleted.
+    /// The password of a session. If its key has been deleted, the password derived from the id
+    /// stands in.
     fn session_password(&self, id: SessionId) -> [u8; 16] {
         self.rules.access.session_password(id).unwrap_or_else(|| session::password(id))
     }
@@ -275,7 +276,7 @@ impl Peer {
                 self.close_kept_session(session, NotKept::SessionMoved);
             }
         } else if self.is_leading() {
-            // A client may use this xid, too.
+            // A client's request may have the xid of a move too, so the zxid has to match.
             if connected_at == Some(zxid) {
                 self.answer_move(session);
                 self.log_next_move(session, tree);
@@ -310,7 +311,7 @@ impl Peer {
         self.feed(member::Input::Learner(learner::Input::Revalidate { session, timeout_ms }));
     }
 
-    /// The leader's answer about a session that reconnects here or at an observer.
+    /// Handles the leader's answer about a session that reconnects here or at an observer.
     pub(super) fn revalidated(&mut self, session: SessionId, valid: bool) {
         // A faulty leader may answer what was not asked.
         let Some(Reconnect { to, timeout_ms }) = self.ensemble_mut().reconnects.pop(session) else {
@@ -329,7 +330,7 @@ impl Peer {
 
     fn revalidated_here(&mut self, origin: &Origin, session: SessionId, timeout_ms: i32) {
         let now_ms = self.now.monotonic_ms;
-        // It may be new to this server: its transaction is still in flight.
+        // The session may be new to this server: its transaction is still in flight.
         if self.sessions.open_timeout_ms(session).is_none() {
             self.sessions.expect(session, timeout_ms, now_ms);
         }
@@ -344,7 +345,7 @@ impl Peer {
         }
     }
 
-    /// The leader's answer about a session that reconnects at an observer.
+    /// Handles the leader's answer about a session that reconnects at an observer.
     fn revalidated_for_observer(
         &mut self,
         observer: LearnerId,
@@ -391,7 +392,7 @@ impl Peer {
         }
     }
 
-    /// Connections that sent something.
+    /// Notes the sessions of connections that have sent something, for the leader.
     pub(super) fn active(&mut self, conns: &[ConnId]) {
         // The role that has asked may have ended since.
         if self.learning().is_none() {
@@ -503,7 +504,7 @@ impl Peer {
         }
     }
 
-    /// To its client this is an expiry.
+    /// Ends a session for an operator. To its client this looks like an expiry.
     pub(super) fn close_session(&mut self, session: SessionId, tree: &DataTree) {
         if self.sessions.open_timeout_ms(session).is_none() {
             return;

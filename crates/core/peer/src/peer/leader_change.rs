@@ -74,7 +74,7 @@ impl Peer {
         role.is_serving() && is_role_idle && reconnects.is_empty() && !self.pipeline.owes_reply()
     }
 
-    /// The leader knows these sessions at other servers.
+    /// Closes the connections of sessions that the leader knows to be at other servers.
     pub(super) fn sessions_elsewhere(&mut self, sessions: &[SessionId]) {
         for session in sessions {
             self.close_kept_session(*session, NotKept::SessionMoved);
@@ -288,7 +288,7 @@ impl Peer {
 
     fn submit_again(&mut self, session: SessionId, waiting: Waiting, tree: &DataTree) {
         match waiting {
-            // The request behind it upgrades the session again.
+            // The request that needed the upgrade comes next, and upgrades the session again.
             Waiting::Upgrade => self.sessions.set_local(session, true),
             Waiting::Leader(Asked { origin, .. }) if origin.op == OpCode::CreateSession => {
                 self.open_again(origin, tree);

@@ -298,7 +298,7 @@ impl Peer {
         CommitState { is_serving: self.is_tree_decided(), applied, durable }
     }
 
-    /// The rules that it was made with.
+    /// The rules of authentication and authorization that the peer was created with.
     pub fn rules(&self) -> &Rules {
         &self.rules
     }
@@ -324,7 +324,7 @@ impl Peer {
         self.sessions.len()
     }
 
-    /// How many of them only this server knows.
+    /// How many sessions only this server knows.
     pub fn local_session_count(&self) -> usize {
         match self.settings.local_sessions {
             LocalSessions::Off => 0,
@@ -451,7 +451,7 @@ impl Peer {
         led.or(member.learner().map(|(learner, _)| learner.epoch()))
     }
 
-    /// Whether everything in the tree is committed. Of a member that is known while it serves.
+    /// Whether everything in the tree is committed. A member knows that only while it serves.
     fn is_tree_decided(&self) -> bool {
         planted!(SnapshotOfUncommitted => return true);
         self.ensemble.as_ref().is_none_or(|ensemble| ensemble.role.is_serving())

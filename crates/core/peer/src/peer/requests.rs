@@ -44,7 +44,8 @@ impl Peer {
     pub(super) fn client_request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
         let authority = self.authority();
         match authority {
-            // Its connection is being closed, and an earlier request of it may have been dropped.
+            // The request's connection is being closed, and an earlier request of it may have been
+            // dropped.
             Authority::Leader | Authority::Another if self.sessions.of(request.conn).is_none() => {
                 self.outbox.close_unanswered(&Origin::of(&request), tree.last_processed());
             }
@@ -130,7 +131,7 @@ impl Peer {
 
     // Proposing, on a leader or a standalone server.
 
-    /// A request that this server decides about.
+    /// Proposes a write, or queues a read behind the writes before it.
     fn request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
         let mut origin = Origin::of(&request);
         if request.op.is_read() || request.op == OpCode::Sync {
@@ -280,7 +281,7 @@ impl Peer {
         }
         let zxid = record.header.zxid;
         if self.ensemble.is_some() {
-            // The member gives it to the disk, too.
+            // The member passes the record on to the disk and to the followers.
             let record = self.log.take_draft();
             self.feed(member::Input::Leader(leader::Input::Propose { zxid, record }));
             let leader = self.member().and_then(Member::leader);
@@ -424,7 +425,8 @@ impl Peer {
         }
     }
 
-    /// A write must not follow a reconnect that overtook it, even if the session is back where it was.
+    /// Starts a request that was held behind a sync. A write must not follow a reconnect that
+    /// overtook it, even if the session is back where it was.
     fn release(&mut self, held: Held, tree: &DataTree) {
         let is_sync = held.is_sync();
         match held {
@@ -450,16 +452,14 @@ impl Peer {
     /// A client's request: the leader gets writes and syncs, everything else waits for them.
     fn learn_request(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
         let mut origin = Origin::of(&request);
-        let here = if request.op.is_read() {
-            Some(Pending::Read { origin, ids: request.ids.clone(), body: body.into() })
+        let answer = if request.op.is_read() {
+            Pending::Read { origin, ids: request.ids, body: body.into() }
+        } else if let Err(err) = self.refuse_here(&request, body, tree, &mut origin) {
+            Pending::Refusal { origin, err }
         } else {
-            let refusal = self.refuse_here(&request, body, tree, &mut origin).err();
-            refusal.map(|err| Pending::Refusal { origin, err })
+            return self.forward_to_leader(origin, body, Some(&request.ids));
         };
-        match here {
-            Some(pending) => self.ensemble_mut().queues.push_local(origin.session, pending),
-            None => self.forward_to_leader(origin, body, Some(&request.ids)),
-        }
+        self.ensemble_mut().queues.push_local(origin.session, answer);
     }
 
     /// Finds requests that are refused locally instead of being forwarded.
@@ -475,7 +475,7 @@ impl Peer {
         let decoded = Request::decode_in(self.settings.dialect, request.op, &mut reader);
         let decoded = decoded.map_err(|_| ErrorCode::MarshallingError)?;
         origin.plan = self.outbox.plan_reply(&decoded);
-        // That leader would store it unchecked.
+        // A leader without access control would store users and roles unchecked.
         if is_written_by(&decoded) && !self.upstream().has_access_control {
             return Err(ErrorCode::Unimplemented);
         }
@@ -518,7 +518,7 @@ impl Peer {
         self.forward(request);
     }
 
-    /// The transaction of the request reaches the observer as all others do.
+    /// Forwards an observer's request. Its transaction reaches the observer in the broadcast.
     pub(super) fn forward_for_observer(&mut self, observer: LearnerId, request: ForwardedRequest) {
         let session = request.session();
         let has_left =

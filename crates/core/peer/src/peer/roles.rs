@@ -202,7 +202,7 @@ impl Peer {
         }
     }
 
-    /// Decisions that need a leader are forwarded to it.
+    /// Handles an output of the observer master. What only a leader can decide is forwarded.
     fn on_observer_master_output(&mut self, output: leader::Output, tree: &DataTree) {
         use leader::Output as Out;
         match output {
@@ -290,7 +290,7 @@ impl Peer {
 
     // The disk.
 
-    /// Forwards a command. Appends gather in the batch that the log gets anyway.
+    /// Passes a disk command to the driver. Appends are collected in the log batch.
     fn disk(&mut self, command: DiskCommand, tree: &DataTree) {
         let command = match command {
             DiskCommand::Append(txn) => return self.append(txn),
@@ -338,7 +338,7 @@ impl Peer {
         StorageCommand::Install { zxid, upto, committed, origin }
     }
 
-    /// The tree is another one now.
+    /// Takes over the sessions and the undecided transactions that came with a reloaded tree.
     pub(super) fn reloaded(&mut self, restored: Restored) {
         self.sessions.forget_all();
         for (session, timeout_ms) in restored.sessions {

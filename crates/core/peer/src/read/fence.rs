@@ -1,3 +1,5 @@
+//! Decides whether an I/O thread may answer a read itself, or has to send it through the core.
+
 use proto::OpCode;
 
 /// Where a request is answered.

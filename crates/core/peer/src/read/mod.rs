@@ -26,7 +26,8 @@ use crate::{ConnId, Frame, OUT_OF_MEMORY, Splice};
 /// The maximum reply to a multi read, as a multiple of `jute.maxbuffer`. A small request could
 /// otherwise exhaust memory.
 const MULTI_REPLY_BUFFERS: usize = 256;
-/// The same for the part of the reply that is copied while the tree is locked.
+/// The most of a multi read's reply that is copied while the tree is locked, as a multiple of
+/// `jute.maxbuffer`.
 pub(crate) const MULTI_COPIED_BUFFERS: usize = 16;
 /// The absolute limit: the length of a frame has 31 bits.
 const MULTI_REPLY_MAX_BYTES: usize = 1 << 30;
@@ -67,7 +68,7 @@ pub struct Client<'a> {
     pub ids: &'a [Id],
     /// The server's rules.
     pub rules: &'a Rules,
-    /// For `ids`, while users and roles are active. It only affects speed.
+    /// The cached grant of `ids`, while users and roles are active. It only affects speed.
     pub grant_cache: Option<&'a GrantCache>,
     /// Bounds for the request's fields.
     pub limits: Limits,
@@ -165,8 +166,8 @@ pub(crate) fn error(out: &mut Vec<u8>, xid: i32, zxid: Zxid, err: ErrorCode) -> 
     Served { zxid, err, splices: Vec::new() }
 }
 
-/// Clients ignore an error of this request, so the driver closes the connection on
-/// [`OUT_OF_MEMORY`].
+/// Restores a client's watches. Clients ignore an error of this request, so the driver closes the
+/// connection on [`OUT_OF_MEMORY`].
 fn set_watches(
     tree: &DataTree,
     watches: &mut Watches,
@@ -305,7 +306,7 @@ impl<'a> Read<'a> {
         Ok(())
     }
 
-    /// So many times `jute.maxbuffer`, bytes.
+    /// `count` times `jute.maxbuffer`, in bytes, within the limit of a frame.
     pub(crate) fn buffers(&self, count: usize) -> usize {
         self.client.limits.max_buffer_bytes.saturating_mul(count).min(MULTI_REPLY_MAX_BYTES)
     }
@@ -394,7 +395,9 @@ impl<'a> Read<'a> {
         };
         let mut paths = Vec::new();
         self.tree.each_ephemeral(self.client.session, |path, _| {
-            paths.extend(path.starts_with(prefix).then(|| path.to_owned()));
+            if path.starts_with(prefix) {
+                paths.push(path.to_owned());
+            }
         });
         paths.sort_unstable();
         out.put_count(Some(paths.len()));

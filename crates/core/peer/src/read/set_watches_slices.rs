@@ -34,6 +34,13 @@ struct Position {
     left_paths: Option<usize>,
 }
 
+/// The part of one list of paths that goes into a slice.
+#[derive(Clone, Default)]
+struct EncodedList {
+    count: usize,
+    paths: Vec<u8>,
+}
+
 /// A request of ordinary size.
 #[derive(Debug)]
 pub struct SetWatchesSlice {
@@ -66,7 +73,7 @@ impl SetWatchesSlices {
     pub fn next(&self, received: &[u8]) -> Result<Option<SetWatchesSlice>, MalformedSetWatches> {
         let mut at = self.position;
         let mut rest = received;
-        let mut lists = vec![(0, Vec::new()); self.lists];
+        let mut lists = vec![EncodedList::default(); self.lists];
         while at.list < self.lists && received.len() - rest.len() < SLICE_BYTES {
             if at.left_paths == Some(0) {
                 at.list += 1;
@@ -83,8 +90,8 @@ impl SetWatchesSlices {
             at.left_paths = match at.left_paths {
                 None => length,
                 Some(left_paths) => {
-                    lists[at.list].0 += 1;
-                    lists[at.list].1.extend_from_slice(field);
+                    lists[at.list].count += 1;
+                    lists[at.list].paths.extend_from_slice(field);
                     Some(left_paths - 1)
                 }
             };
@@ -100,7 +107,7 @@ impl SetWatchesSlices {
             return Ok(None);
         }
         let mut frame = self.head.to_vec();
-        for (count, paths) in lists {
+        for EncodedList { count, paths } in lists {
             frame.put_count(Some(count));
             frame.extend(paths);
         }
@@ -108,7 +115,7 @@ impl SetWatchesSlices {
         Ok(Some(SetWatchesSlice { frame, taken_bytes, is_last, after: at }))
     }
 
-    /// A slice may end exactly at the last path.
+    /// Whether `at` is right after the request's last path, where a slice may happen to end.
     fn has_only_ended_lists(&self, at: &Position) -> bool {
         at.left_bytes == 0 && at.list + 1 == self.lists && at.left_paths == Some(0)
     }

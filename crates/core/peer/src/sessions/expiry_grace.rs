@@ -1,3 +1,5 @@
+//! Keeps a leader from expiring sessions whose activity it had no chance to hear of.
+
 /// Delays session expiry after the leader was stalled, or reconnects were held for a transfer.
 ///
 /// Clients may have been active at followers meanwhile, and followers report that only when pinged.
@@ -7,8 +9,8 @@ pub(crate) struct ExpiryGrace {
 }
 
 impl ExpiryGrace {
-    /// A leader gets an input, and had the one before at `last_ms`. It has one every half tick at
-    /// least.
+    /// Begins a grace period if the leader was stalled since its previous input at `last_ms`. A
+    /// running leader gets an input at least every half tick.
     pub(crate) fn on_input(&mut self, last_ms: i64, now_ms: i64, tick_ms: i64) {
         // No grace period follows another at once: sessions end under a leader that is always late,
         // too.

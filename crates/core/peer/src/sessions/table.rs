@@ -1,3 +1,5 @@
+//! The table of sessions, by id, by connection and by time of expiry.
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use foldhash::fast::FixedState;
@@ -51,8 +53,14 @@ pub(crate) struct Sessions {
 struct Ended {
     kept_ms: i64,
     ids: BTreeSet<SessionId>,
-    /// When to forget them, in order.
-    until_ms: VecDeque<(i64, SessionId)>,
+    /// The entries for `ids`, the oldest first.
+    queue: VecDeque<EndedSession>,
+}
+
+#[derive(Debug)]
+struct EndedSession {
+    id: SessionId,
+    forget_at_ms: i64,
 }
 
 #[derive(Debug)]
@@ -60,11 +68,12 @@ struct Session {
     timeout_ms: i32,
     expires_ms: i64,
     conn: Option<ConnId>,
-    /// The connection that it has left for another server, which may still be open.
+    /// The connection that the session has left for another server, which may still be open.
     left: Option<ConnId>,
-    /// The end of the history when it last reconnected. A later record of a move is another's.
+    /// The end of the history when the session last reconnected. A later record of a move belongs
+    /// to a later connection.
     connected_at: Zxid,
-    /// How often it has reconnected.
+    /// How often the session has reconnected.
     moves: u64,
     /// The server through which its requests may come; `None` before the first request.
     owner: Option<Owner>,
@@ -78,9 +87,9 @@ struct Session {
 /// The server that a session is connected to, as its leader sees it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Owner {
-    /// This one.
+    /// This server.
     Here,
-    /// The one behind this connection.
+    /// The learner on this connection.
     Learner(LearnerId),
 }
 
@@ -89,7 +98,7 @@ pub(crate) enum Owner {
 pub(crate) enum Due {
     /// Ask the owner of its connection for its last activity.
     Ask(ConnId),
-    /// Close it.
+    /// Close the session.
     Expire(SessionId),
 }
 
@@ -182,7 +191,7 @@ impl Sessions {
         self.track(id, timeout_ms, None, None, now_ms);
     }
 
-    /// The tree was replaced, and the sessions with it.
+    /// Forgets all sessions, because the tree was replaced.
     pub(crate) fn forget_all(&mut self) {
         self.by_id.clear();
         self.by_conn.clear();
@@ -219,7 +228,7 @@ impl Sessions {
         self.by_expiry.entry(expires_ms).or_default().insert(id);
     }
 
-    /// Its createSession is applied, which other servers may have asked for.
+    /// Notes that a session's createSession is applied. The session may be new to this server.
     pub(crate) fn commit(&mut self, id: SessionId, timeout_ms: i32, now_ms: i64) {
         if !self.by_id.contains_key(&id) {
             self.track(id, timeout_ms, None, None, now_ms);
@@ -228,14 +237,14 @@ impl Sessions {
         session.committed_timeout_ms = Some(timeout_ms);
     }
 
-    /// Its closeSession is applied; returns the connection it had.
+    /// Removes a session whose closeSession is applied, and returns the connection that it had.
     pub(crate) fn end(&mut self, id: SessionId, now_ms: i64) -> Option<ConnId> {
-        let Ended { kept_ms, ids, until_ms } = &mut self.ended;
-        while let Some((_, old)) = until_ms.pop_front_if(|(at_ms, _)| *at_ms <= now_ms) {
-            ids.remove(&old);
+        let Ended { kept_ms, ids, queue } = &mut self.ended;
+        while let Some(old) = queue.pop_front_if(|old| old.forget_at_ms <= now_ms) {
+            ids.remove(&old.id);
         }
         if *kept_ms > 0 && ids.insert(id) {
-            until_ms.push_back((now_ms + *kept_ms, id));
+            queue.push_back(EndedSession { id, forget_at_ms: now_ms + *kept_ms });
         }
         self.remove(id)
     }
@@ -255,8 +264,8 @@ impl Sessions {
         self.by_conn.get(&conn).copied()
     }
 
-    /// Moves a session to a new connection. `None`: it is gone or closing.
-    /// Otherwise the connection it had.
+    /// Moves a session to a new connection. Returns `None` if the session is gone or closing, and
+    /// otherwise its previous connection, if any.
     pub(crate) fn reopen(
         &mut self,
         id: SessionId,
@@ -297,7 +306,7 @@ impl Sessions {
         if let Some(conn) = conn {
             self.by_conn.insert(conn, id);
         }
-        // Also earlier than before: the timeout may be a shorter one.
+        // The expiry may move to an earlier time, because the new timeout may be shorter.
         self.reschedule(id, self.round_up(now_ms + i64::from(timeout_ms)));
         Some(old)
     }
@@ -407,7 +416,7 @@ impl Sessions {
         owners
     }
 
-    /// Activity at `seen_ms`, which may be earlier than what is known already.
+    /// Postpones the expiry for activity at `seen_ms`, unless later activity is known already.
     pub(crate) fn touch(&mut self, id: SessionId, seen_ms: i64) {
         let Some(session) = self.by_id.get(&id) else { return };
         let expires_ms = self.round_up(seen_ms + i64::from(session.timeout_ms));
@@ -427,7 +436,7 @@ impl Sessions {
         }
     }
 
-    /// From now on it may start no write.
+    /// Marks a session as closing, so that it can start no further request.
     pub(crate) fn set_closing(&mut self, id: SessionId) {
         if let Some(session) = self.by_id.get_mut(&id) {
             session.closing = true;
@@ -440,7 +449,7 @@ impl Sessions {
             None if self.ended.ids.contains(&id) => Err(ErrorCode::SessionExpired),
             None => Err(ErrorCode::UnknownSession),
             Some(session) if session.closing => Err(ErrorCode::SessionExpired),
-            Some(session) if session.owner.is_some_and(|has_it| has_it != owner) => {
+            Some(session) if session.owner.is_some_and(|current| current != owner) => {
                 Err(ErrorCode::SessionMoved)
             }
             Some(_) => Ok(()),
@@ -534,12 +543,12 @@ impl Sessions {
         buckets.filter(|bucket| !bucket.sessions.is_empty()).collect()
     }
 
-    /// How many are local.
+    /// How many sessions are local.
     pub(crate) fn local_count(&self) -> usize {
         self.by_id.values().filter(|session| session.is_local).count()
     }
 
-    /// How many there are.
+    /// How many sessions there are.
     pub(crate) fn len(&self) -> usize {
         self.by_id.len()
     }
@@ -558,7 +567,7 @@ impl Sessions {
                 assert_eq!(expires_ms, Some(*at_ms), "a session is scheduled only for its expiry");
             }
         }
-        assert_eq!(self.ended.ids.len(), self.ended.until_ms.len(), "ended sessions are forgotten");
+        assert_eq!(self.ended.ids.len(), self.ended.queue.len(), "ended sessions are forgotten");
     }
 
     /// The first multiple of the tick after `time_ms` (`ExpiryQueue.roundToNextInterval`).

@@ -11,12 +11,13 @@ use crate::Notice;
 use crate::write::outstanding::NodeState;
 use crate::write::prep::Prep;
 
-/// Whether this create may have the ACL that no other can; its permission is checked later.
+/// Whether this creates the node of users and roles with its special ACL, which no other node may
+/// have. The caller's permission is checked later.
 pub(crate) fn is_marked_create(path: &str, acl: Option<&AclList>) -> bool {
     path == rbac::NODE && acl == Some(&rbac::node_acl())
 }
 
-/// Whether a request would write the node.
+/// Whether a request would write the node of users and roles.
 pub(crate) fn is_written_by(request: &Request<'_>) -> bool {
     let is_node = |path: Option<&str>| path == Some(rbac::NODE);
     match request {
@@ -45,7 +46,7 @@ fn document_of(node: &NodeState) -> Option<Document> {
 }
 
 impl Prep<'_> {
-    /// For a create at or below the node.
+    /// Checks a create at or below the node of users and roles.
     pub(crate) fn check_access_create(
         &mut self,
         create: &CreateRequest<'_>,
@@ -67,14 +68,16 @@ impl Prep<'_> {
         self.check_document(document_of(node), data)
     }
 
-    /// A careless recursive delete must not open the ensemble, or its history.
+    /// Refuses to delete users and roles that still protect something: a careless recursive delete
+    /// must not open the ensemble, or its history.
     pub(crate) fn check_access_delete(&self, node: &NodeState) -> Result<(), ErrorCode> {
         let protects =
             |document: Document| document.mode == Mode::Enabled || !document.former.is_empty();
         if document_of(node).is_some_and(protects) { Err(ErrorCode::BadArguments) } else { Ok(()) }
     }
 
-    /// INVALIDACL means a lock-out, and UNIMPLEMENTED a member without access control.
+    /// Checks a new document. It is refused with INVALIDACL if nobody could disable it again, and
+    /// with UNIMPLEMENTED if a member lacks access control.
     fn check_document(
         &mut self,
         old: Option<Document>,
@@ -98,7 +101,8 @@ impl Prep<'_> {
         Err(ErrorCode::Unimplemented)
     }
 
-    /// A principal, subject or address may be mistyped, so it counts only if the caller has it.
+    /// Whether somebody could still disable access control. A principal, subject or address may be
+    /// mistyped, so it counts only if the caller has it.
     fn can_be_disabled(&self, document: &Document) -> bool {
         let has_password = |name: &str| {
             self.rules.digest.is_some()

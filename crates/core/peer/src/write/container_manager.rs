@@ -1,3 +1,5 @@
+//! The periodic sweep for containers and TTL nodes that the server deletes itself.
+
 use std::collections::VecDeque;
 
 use proto::{EphemeralType, StatPersisted};
@@ -17,8 +19,14 @@ pub(crate) struct ContainerManager {
     next_check_ms: i64,
     next_delete_ms: i64,
     candidates: VecDeque<String>,
-    /// Where an unfinished sweep goes on, and when.
-    sweep: Option<(SweepCursor, i64)>,
+    sweep: Option<Sweep>,
+}
+
+/// Where an unfinished sweep goes on, and when.
+#[derive(Debug, Clone, Copy)]
+struct Sweep {
+    cursor: SweepCursor,
+    due_ms: i64,
 }
 
 impl ContainerManager {
@@ -33,11 +41,10 @@ impl ContainerManager {
 
     /// When to call [`ContainerManager::poll`] next.
     pub(crate) fn next_ms(&self) -> i64 {
-        match self.sweep {
-            _ if !self.candidates.is_empty() => self.next_delete_ms,
-            Some((_, at_ms)) => at_ms,
-            None => self.next_check_ms,
+        if !self.candidates.is_empty() {
+            return self.next_delete_ms;
         }
+        self.sweep.map_or(self.next_check_ms, |sweep| sweep.due_ms)
     }
 
     /// The next node to delete, if it is time for one.
@@ -63,14 +70,15 @@ impl ContainerManager {
         if self.sweep.is_none() {
             self.next_check_ms = now.monotonic_ms + settings.container_check_ms.max(1);
         }
-        let (mut cursor, _) = self.sweep.unwrap_or_default();
+        let mut cursor = self.sweep.map(|sweep| sweep.cursor).unwrap_or_default();
         for (id, next) in tree.sweep(cursor).take(SWEEP_STEP_NODES) {
             if is_candidate(settings, now.wall_ms, tree.node(id)) {
                 self.candidates.push_back(tree.path(id));
             }
             cursor = next;
         }
-        self.sweep = tree.sweep(cursor).next().map(|_| (cursor, now.monotonic_ms + 1));
+        let has_more = tree.sweep(cursor).next().is_some();
+        self.sweep = has_more.then_some(Sweep { cursor, due_ms: now.monotonic_ms + 1 });
     }
 }
 

@@ -11,8 +11,8 @@ use tree::DataTree;
 
 use crate::{Notice, Settings};
 
-/// Every client since 3.0 knows this code and does not retry on it. Clients before 3.7 fail on the
-/// code for quotas.
+/// The error for a request above the memory limit. Every client since 3.0 knows this code and does
+/// not retry on it. Clients before 3.7 fail on the code for quotas.
 pub const OUT_OF_MEMORY: ErrorCode = ErrorCode::SystemError;
 
 /// An estimate of a session's entries in the session tables.
@@ -21,12 +21,12 @@ const SESSION_BYTES: usize = 200;
 const SMALL_BYTES: i64 = 1536;
 /// A session with more ephemerals gets no further ones above the limit.
 const SESSION_EPHEMERALS_MAX: usize = 1000;
-/// Above the limit, each of these may take this fraction of it: temporary nodes, sessions, and the
-/// first changes of nodes.
+/// Temporary nodes, sessions and the first changes of nodes may each exceed the limit by the limit
+/// divided by this.
 const HEADROOM_DIVISOR: usize = 16;
 /// How many nodes a session may have in the second half of the headroom.
 const LAST_NODES_MAX: usize = 16;
-/// The most sessions for which those nodes are remembered.
+/// The most sessions whose nodes in the second half of the headroom are remembered.
 const LAST_SESSIONS_MAX: usize = 4096;
 /// What ACLs, quotas and tenant limits may add above the limit; an operator needs them to stop a client.
 const SYSTEM_HEADROOM_BYTES: usize = 1 << 20;
@@ -158,14 +158,17 @@ impl MemoryBudget {
         notices: &mut Vec<Notice>,
     ) -> Result<(), ErrorCode> {
         let growth = write.growth;
-        let Some(limit_bytes) = self.limit_bytes.filter(|_| growth.has_addition) else {
+        let Some(limit_bytes) = self.limit_bytes else { return Ok(()) };
+        if !growth.has_addition {
             return Ok(());
-        };
+        }
         let used_bytes = self.used_bytes(tree, own, limit_bytes);
         if used_bytes.saturating_add_signed(growth.total() as isize) <= limit_bytes {
             // The margin keeps a tree that stays near the limit from flooding the log.
-            let is_over = |_: &mut Exceeded| used_bytes < limit_bytes - limit_bytes / 10;
-            if self.exceeded.take_if(is_over).is_some_and(|exceeded| exceeded.is_reported) {
+            if used_bytes < limit_bytes - limit_bytes / 10
+                && let Some(exceeded) = self.exceeded.take()
+                && exceeded.is_reported
+            {
                 notices.push(Notice::MemoryAvailable { used_bytes, limit_bytes });
             }
             return Ok(());
@@ -274,7 +277,7 @@ impl Exceeded {
     /// A session that floods the first half of the headroom leaves the second to the others.
     fn admit_last_nodes(&mut self, write: &Write<'_>, exists: impl Fn(&str) -> bool) -> bool {
         if self.last_nodes.len() >= LAST_SESSIONS_MAX {
-            // Most have ended. The ceiling does not depend on them.
+            // Most of these sessions have ended, and the ceiling holds without their entries.
             self.last_nodes.clear();
         }
         let paths = self.last_nodes.entry(write.session).or_default();

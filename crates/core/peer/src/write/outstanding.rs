@@ -1,3 +1,6 @@
+//! The tree as it will be once all proposals are applied, so that a write can be checked while
+//! earlier ones still wait for their commit.
+
 use std::collections::{BTreeSet, VecDeque};
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -17,7 +20,8 @@ pub(crate) struct NodeState {
     pub(crate) child_count: i64,
     pub(crate) acl: AclList,
     pub(crate) data_len: usize,
-    /// Null but for the node of users and roles: no other data is checked.
+    /// The data if this is the node of users and roles, and null otherwise: no check reads other
+    /// data.
     pub(crate) access_data: Data,
     digest: i64,
 }
@@ -200,7 +204,9 @@ impl Outstanding {
                 if changes.get(&path).is_none() {
                     add(path.clone())?;
                 }
-                parents.extend((tree.node(id).child_count() > 0).then_some((id, path)));
+                if tree.node(id).child_count() > 0 {
+                    parents.push((id, path));
+                }
             }
         }
         paths.sort_unstable();
@@ -260,7 +266,8 @@ impl Outstanding {
     ) -> Vec<Arc<str>> {
         let nodes = self.ephemerals(tree, session);
         self.changes.queue.reserve(nodes.len() + 1);
-        for siblings in nodes.chunk_by(|one, other| path::parent(&one.0) == path::parent(&other.0))
+        for siblings in
+            nodes.chunk_by(|(one, _), (other, _)| path::parent(one) == path::parent(other))
         {
             let Some(parent_path) = path::parent(&siblings[0].0) else { continue };
             let Some(parent) = self.state(tree, parent_path) else { continue };
@@ -308,7 +315,7 @@ impl Outstanding {
         let proposed = proposed.take_while(|(owner, _)| *owner == session.0);
         let with_digest = |path: &Arc<str>| Some((path.clone(), self.state(tree, path)?.digest));
         nodes.extend(proposed.filter_map(|(_, path)| with_digest(path)));
-        nodes.sort_unstable_by(|one, other| one.0.cmp(&other.0));
+        nodes.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
         nodes
     }
 
@@ -391,7 +398,9 @@ impl Outstanding {
         if let Some(new) =
             new.map(|number| self.changes.at(number)).filter(|change| change.state.is_some())
         {
-            self.owned.extend(new.owner().map(|owner| (owner, new.path.clone())));
+            if let Some(owner) = new.owner() {
+                self.owned.insert((owner, new.path.clone()));
+            }
             if let Some(sorted) = &mut self.sorted {
                 sorted.insert(new.path.clone());
             }

@@ -1,3 +1,5 @@
+//! An item that waits for its turn, and the client that gets its reply.
+
 use std::sync::Arc;
 
 use proto::{ErrorCode, Id, OpCode, SessionId, Txn, TxnRecord, Zxid};
@@ -32,7 +34,7 @@ impl Pending {
         self.record().is_none_or(|record| record.header.zxid <= committed)
     }
 
-    /// The work of processing it, in nodes.
+    /// The work of processing the item, in nodes.
     pub(crate) fn cost(&self) -> usize {
         let nodes = match self {
             Pending::Txn { record, .. } => match &record.txn {
@@ -60,7 +62,7 @@ pub(crate) struct Origin {
     pub(crate) with_read_only: bool,
     /// See [`crate::read::Client::has_read_features`].
     pub(crate) has_read_features: bool,
-    /// Set for a write of ClickHouse's dialect.
+    /// How to answer a write of ClickHouse's dialect; `None` for other requests.
     pub(crate) plan: Option<PlanId>,
 }
 

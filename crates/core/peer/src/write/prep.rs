@@ -54,6 +54,17 @@ pub(crate) struct Prep<'a> {
     pub(crate) member: Option<&'a Member>,
 }
 
+/// What the memory of a node depends on.
+struct CountedNode<'a> {
+    path: &'a str,
+    parent_path: &'a str,
+    /// How many other children its parent has.
+    siblings: i64,
+    data_len: usize,
+    acl: &'a AclList,
+    kind: EphemeralType,
+}
+
 impl Prep<'_> {
     /// The transaction of a write, with its effect noted in [`Outstanding`].
     pub(crate) fn request(&mut self, request: &Request<'_>) -> Result<Txn, ErrorCode> {
@@ -72,23 +83,17 @@ impl Prep<'_> {
         Ok(txn)
     }
 
-    /// Comes last, so that a client that only makes sure that a node exists gets its usual error.
+    /// Checks the memory limit. This check comes last, so that a client that only makes sure that a
+    /// node exists gets its usual error.
     fn check_memory(&mut self, txns: &[Txn]) -> Result<(), ErrorCode> {
         let write = Write { session: self.session, txns, growth: self.growth };
         let exists = |path: &str| self.outstanding.exists(self.tree, path);
         self.memory.check(self.tree, self.own_memory, &write, exists, self.notices)
     }
 
-    /// Counts the memory of a node that is created (`sign` 1) or deleted (-1). `siblings` are the
-    /// other children of its parent.
-    fn count_node(
-        &mut self,
-        sign: i64,
-        (parent_path, siblings): (&str, i64),
-        path: &str,
-        (data_len, acl): (usize, &AclList),
-        kind: EphemeralType,
-    ) {
+    /// Counts the memory of a node that is created (`sign` 1) or deleted (-1).
+    fn count_node(&mut self, sign: i64, node: CountedNode<'_>) {
+        let CountedNode { path, parent_path, siblings, data_len, acl, kind } = node;
         let name_len = path.len() - parent_path.len() - 1;
         let has_owner = kind != EphemeralType::Void;
         let bytes = self.tree.create_bytes(name_len, data_len, acl, has_owner)
@@ -142,7 +147,15 @@ impl Prep<'_> {
             _ if mode.is_ephemeral() => EphemeralType::Session,
             _ => EphemeralType::Void,
         };
-        self.count_node(1, (parent_path, parent.child_count), &path, (data.len(), &acl), lifetime);
+        let counted = CountedNode {
+            path: &path,
+            parent_path,
+            siblings: parent.child_count,
+            data_len: data.len(),
+            acl: &acl,
+            kind: lifetime,
+        };
+        self.count_node(1, counted);
         let txn = CreateTxn {
             kind,
             path: path.into(),
@@ -216,9 +229,16 @@ impl Prep<'_> {
         }
         let lifetime = self.settings.ephemeral.classify(node.stat.ephemeral_owner);
         let lifetime = lifetime.unwrap_or(EphemeralType::Session);
-        // Other nodes may share its ACL.
-        let content = (node.data_len, &AclList::open());
-        self.count_node(-1, (parent_path, parent.child_count - 1), path, content, lifetime);
+        let counted = CountedNode {
+            path,
+            parent_path,
+            siblings: parent.child_count - 1,
+            data_len: node.data_len,
+            // Other nodes may share the ACL, so its memory does not count as freed.
+            acl: &AclList::open(),
+            kind: lifetime,
+        };
+        self.count_node(-1, counted);
         let path: Arc<str> = path.into();
         self.note_delete(path.clone(), &node, parent_path, parent);
         Ok(Txn::Delete { path })
@@ -327,7 +347,7 @@ impl Prep<'_> {
         Ok(Txn::Check { path: path.into(), version })
     }
 
-    /// All parts or none. Once a part has failed, the others are not looked at.
+    /// Prepares all parts of a multi or none. Once a part has failed, the others are not looked at.
     ///
     /// The caller keeps or rolls back the parts' effects; `Ok` may be a failed multi.
     fn multi(&mut self, multi: &MultiRequest<'_>) -> Result<Txn, ErrorCode> {
@@ -344,7 +364,11 @@ impl Prep<'_> {
                 self.tree.prefetch(next.filter_map(|part| part.path().map(str::as_bytes)));
             }
             match self.part(part, &mut txns) {
-                Ok(()) => first_growing = first_growing.or(self.growth.has_addition.then_some(at)),
+                Ok(()) => {
+                    if first_growing.is_none() && self.growth.has_addition {
+                        first_growing = Some(at);
+                    }
+                }
                 Err(ErrorCode::MarshallingError) => return Err(ErrorCode::MarshallingError),
                 Err(code) => {
                     failure = Some((at, code));
@@ -353,7 +377,12 @@ impl Prep<'_> {
             }
         }
         // The parts count together: a node can be moved or replaced when the memory is used up.
-        let failure = failure.or_else(|| Some((first_growing?, self.check_memory(&txns).err()?)));
+        if failure.is_none()
+            && let Some(at) = first_growing
+            && let Err(code) = self.check_memory(&txns)
+        {
+            failure = Some((at, code));
+        }
         if let Some((at, code)) = failure {
             self.outstanding.roll_back();
             self.growth = MemoryGrowth::default();

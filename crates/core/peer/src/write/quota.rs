@@ -1,3 +1,5 @@
+//! Checks a write against the quotas below `/zookeeper/quota`.
+
 use proto::ErrorCode;
 use tree::DataTree;
 use tree::quota::{StatsTrack, limits_path, stats_path};
@@ -53,7 +55,7 @@ pub fn fits_quota(tree: &DataTree, path: &str, count: i64, bytes: i64) -> bool {
     check(tree, path, Growth { bytes, count }, &mut Vec::new()) != Err(ErrorCode::QuotaExceeded)
 }
 
-/// Text that is no quota makes Java fail while it works on the request.
+/// Reads the quota node at `path`. Malformed text gives MARSHALLINGERROR, as in Java.
 fn stats(tree: &DataTree, path: &str) -> Result<Option<StatsTrack>, ErrorCode> {
     let Some(id) = tree.find(path) else { return Ok(None) };
     let text = tree.node(id).data().bytes().unwrap_or_default();

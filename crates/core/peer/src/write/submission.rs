@@ -10,7 +10,7 @@ pub(crate) struct Submission<'a> {
     pub(crate) session: SessionId,
     /// The client's xid.
     pub(crate) cxid: i32,
-    /// Where it came from.
+    /// The server through which the request came.
     pub(crate) owner: Owner,
     /// The recipient of the reply, if it is a client of this server.
     pub(crate) origin: Option<Origin>,

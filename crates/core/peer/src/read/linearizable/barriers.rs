@@ -1,4 +1,5 @@
-//! The core's part: one barrier at a time, shared by all who asked before it began.
+//! The core's part of linearizable reads: one barrier at a time, shared by all who asked before it
+//! began.
 //!
 //! Invariant: every request of an I/O thread is answered. A barrier that its role does not finish
 //! begins again in the next, so connections that outlive a leader transfer need no special case.

@@ -1,3 +1,5 @@
+//! An I/O thread's part of linearizable reads: which connections wait for which barrier.
+
 use crate::{ConnId, Input};
 
 /// The barrier that covers all requests that a connection has received so far, once one needs it.
@@ -14,9 +16,10 @@ impl BarrierTicket {
 /// What to do with a linearizable read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Admission {
-    /// Serve it like any other read.
+    /// Serve the read like any other.
     Serve,
-    /// Hold it and all behind it, until [`BarrierQueue::ended`] names its connection.
+    /// Hold the read and the requests behind it, until [`BarrierQueue::ended`] names its
+    /// connection.
     Wait,
     /// The server is read-only: forward it to the core, which refuses it in its turn.
     Refuse,
@@ -30,7 +33,13 @@ pub struct BarrierQueue {
     is_next_wanted: bool,
     confirmed: u64,
     refused: u64,
-    waiting: Vec<(u64, ConnId)>,
+    waiting: Vec<Waiting>,
+}
+
+#[derive(Debug)]
+struct Waiting {
+    conn: ConnId,
+    barrier: u64,
 }
 
 impl BarrierQueue {
@@ -44,7 +53,7 @@ impl BarrierQueue {
             return Admission::Refuse;
         }
         self.is_next_wanted |= number > self.requested;
-        self.waiting.push((number, conn));
+        self.waiting.push(Waiting { conn, barrier: number });
         Admission::Wait
     }
 
@@ -55,20 +64,20 @@ impl BarrierQueue {
 
     /// The input that asks the core for the next barrier of I/O thread `io`, if one is needed.
     pub fn take_request(&mut self, io: u16) -> Option<Input> {
-        std::mem::take(&mut self.is_next_wanted).then(|| {
-            self.requested += 1;
-            Input::ReadBarrier { io, number: self.requested }
-        })
+        if !self.is_next_wanted {
+            return None;
+        }
+        self.is_next_wanted = false;
+        self.requested += 1;
+        Some(Input::ReadBarrier { io, number: self.requested })
     }
 
     /// Takes an [`crate::IoItem::ReadBarrier`]. Returns the connections that can go on.
     pub fn ended(&mut self, number: u64, is_confirmed: bool) -> Vec<ConnId> {
         let last = if is_confirmed { &mut self.confirmed } else { &mut self.refused };
         *last = number.max(*last);
-        self.waiting
-            .extract_if(.., |(awaited, _)| *awaited <= number)
-            .map(|(_, conn)| conn)
-            .collect()
+        let released = self.waiting.extract_if(.., |waiting| waiting.barrier <= number);
+        released.map(|waiting| waiting.conn).collect()
     }
 }
 

@@ -1,3 +1,5 @@
+//! Decides which reads have to wait for a read barrier.
+
 use proto::jute::{Limits, Reader};
 use proto::path::is_within;
 use proto::{OpCode, Request};
@@ -10,7 +12,7 @@ pub enum LinearizableReads {
     Off,
     /// All reads of the tree.
     All,
-    /// Those whose result a write in one of these subtrees can change.
+    /// The reads whose result a write in one of these subtrees can change.
     Subtrees(Vec<String>),
 }
 
