@@ -1,27 +1,27 @@
 //! `oxkeeper server`: startup, the banner, and shutdown on a signal or a failure.
 
-use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::ExitCode;
-use std::thread;
 use std::time::Duration;
+use std::{io, thread};
 
 use command_line::Output;
 use config::environment::{self, Variables};
-use config::{Config, ExitCode as Code, JavaCommand, Source, SystemProperties, preflight};
-use server::{ConsoleMode, Failure, Server};
+use config::{
+    Config, ConsoleMode, ExitCode as Code, JavaCommand, Source, SystemProperties, preflight,
+};
+use server::{Failure, Server};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tracing::{error, info, warn};
 
 use crate::logging::{self, Log};
 use crate::self_check::SelfCheck;
-use crate::server_options;
 use crate::signals::{Outcome, Signals};
-use crate::start_report;
 use crate::system::{self, PerfData};
 use crate::version::version;
+use crate::{server_options, start_report};
 
 pub(crate) const FROM_ENV: &str = "--from-env";
 
@@ -366,7 +366,7 @@ impl Banner {
             is_embedded: config.source == Source::Embedded,
             activity,
             data_dir,
-            console: ConsoleMode::of(config),
+            console: config.admin.console.mode,
             scheme: if config.admin.force_https { "https" } else { "http" },
         }
     }

@@ -6,9 +6,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use membership::ListenAddress;
+use net::IpPreference;
 
 use crate::ensemble::Ensemble;
-use crate::{Note, SystemProperties};
+use crate::{Console, Extensions, JmxAttributes, Note, Prometheus, SaslSettings, SystemProperties};
 
 /// Everything a server needs to start. Values are validated, and field names carry their units.
 #[derive(Debug, Clone)]
@@ -51,6 +52,14 @@ pub struct Config {
     pub audit: Audit,
     /// The metrics back-end.
     pub metrics: Metrics,
+    /// The ports and the page for Prometheus.
+    pub prometheus: Prometheus,
+    /// The settings that the page of the JMX exporter repeats.
+    pub jmx: JmxAttributes,
+    /// The features that Java does not have.
+    pub extensions: Extensions,
+    /// Which address family is used when a name has both.
+    pub ip_preference: IpPreference,
     /// Counting requests by path; `None` for off.
     pub path_stats: Option<PathStats>,
     /// The subtrees whose reads are linearizable.
@@ -135,6 +144,16 @@ pub struct Listeners {
     pub sessionless_timeout_ms: u32,
     /// SO_KEEPALIVE on client sockets.
     pub tcp_keep_alive: bool,
+    /// Whether `oxkeeper.tls.dir` is set and `clientPort` is asked to accept TLS too.
+    pub is_unified_with_tls_dir: bool,
+    /// The number of I/O threads; `None` to follow the number of processors.
+    pub io_threads: Option<usize>,
+    /// TLS handshakes that may be in progress at once; `None` for no cap.
+    pub tls_handshakes_max: Option<i64>,
+    /// Whether TLS handshakes are refused while the server is not serving.
+    pub drop_tls_handshakes_early: bool,
+    /// Whether changed key stores and trust stores are reloaded.
+    pub reload_cert_files: bool,
 }
 
 /// The transaction log and the snapshots.
@@ -237,6 +256,8 @@ pub struct Limits {
     pub multi_read_max_bytes: Option<u64>,
     /// `oxkeeper.memoryLimit`; `None` for off.
     pub memory: Option<Size>,
+    /// A request that takes longer counts as slow; `None` if it is not set.
+    pub slow_request_threshold_ms: Option<i64>,
 }
 
 /// An amount of memory or disk space.
@@ -344,6 +365,8 @@ pub struct Auth {
     pub enforced_schemes: Option<Vec<String>>,
     /// Whether the connection stays open after SASL authentication fails.
     pub allow_sasl_failed_clients: bool,
+    /// How SASL logins are checked and named.
+    pub sasl: SaslSettings,
 }
 
 impl fmt::Debug for Auth {
@@ -462,6 +485,14 @@ pub struct Admin {
     pub restore_enabled: bool,
     /// Whether the client address is taken from X-Forwarded-For.
     pub use_x_forwarded_for: bool,
+    /// Whether only the super user is an administrator, on the client port too.
+    pub super_user_only: bool,
+    /// Whether `super_user_only` is on because its value is neither true nor false.
+    pub is_super_user_only_mistyped: bool,
+    /// Whether everybody with all permissions on `/` is an administrator.
+    pub open_root: bool,
+    /// The web console.
+    pub console: Console,
 }
 
 impl Admin {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use membership::{Member, Membership, Role};
 use proto::ServerId;
 
-use crate::StoredList;
+use crate::{QuorumTuning, StoredList};
 
 /// The server list and the settings between servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,6 +55,12 @@ pub struct Ensemble {
     pub tls: QuorumTls,
     /// SASL between servers.
     pub sasl: QuorumSasl,
+    /// Whether a leader takes clients.
+    pub leader_serves: bool,
+    /// Whether a member without a leader serves reads.
+    pub read_only_mode: bool,
+    /// Timeouts and limits between servers.
+    pub tuning: QuorumTuning,
 }
 
 impl Ensemble {

@@ -4,12 +4,13 @@ use std::path::PathBuf;
 use std::{fs, io};
 
 use percent_encoding::percent_decode_str;
-use sasl::{JaasError, LoginConfig};
+use sasl::{JaasError, KerberosLogin, LoginConfig, LoginError, Users};
 use thiserror::Error;
 
 use crate::{SystemProperties, text};
 
 const NAME: &str = "java.security.auth.login.config";
+pub(crate) const SUPER_PASSWORD: &str = "zookeeper.SASLAuthenticationProvider.superPassword";
 
 /// Why the login configuration cannot be used.
 #[derive(Debug, Error)]
@@ -30,6 +31,56 @@ pub enum LoginFileError {
         /// The error, with its line.
         source: JaasError,
     },
+}
+
+/// Why a section of the JAAS file gives no users with passwords.
+#[derive(Debug, Error)]
+pub enum JaasUsersError {
+    /// No file is named.
+    #[error("no JAAS file is named")]
+    NoFile,
+    /// The file cannot be read or parsed.
+    #[error(transparent)]
+    File(#[from] LoginFileError),
+    /// The section has a Kerberos login instead.
+    #[error("{path}: section {section} now uses Kerberos, which needs a restart", path = .path.display())]
+    Kerberos {
+        /// The file.
+        path: PathBuf,
+        /// The name of the section.
+        section: String,
+    },
+    /// The section is missing or unusable.
+    #[error("{path}: {reason}", path = .path.display())]
+    Section {
+        /// The file.
+        path: PathBuf,
+        /// What is wrong with the section.
+        reason: LoginError,
+    },
+}
+
+/// Reads the users of a section as the file has them now. A file that is cut off has a syntax error
+/// or lacks the section, so it never gives fewer users.
+///
+/// # Errors
+/// [`JaasUsersError`]
+pub fn jaas_users(properties: &SystemProperties, section: &str) -> Result<Users, JaasUsersError> {
+    let (path, sections) = login_config(properties)?.ok_or(JaasUsersError::NoFile)?;
+    if KerberosLogin::of_section(&sections, section).is_some() {
+        return Err(JaasUsersError::Kerberos { path, section: section.to_owned() });
+    }
+    let mut users = Users::of_section(&sections, section)
+        .map_err(|reason| JaasUsersError::Section { path, reason })?;
+    if let Some(password) = properties.value(SUPER_PASSWORD) {
+        users.change_password("super", password);
+    }
+    Ok(users)
+}
+
+/// Whether the JAAS file is a pipe or the like, which can be read only once.
+pub fn is_jaas_pipe(properties: &SystemProperties) -> bool {
+    properties.value(NAME).map(path_of_url).is_some_and(|path| path.exists() && !path.is_file())
 }
 
 /// Reads the login configuration; `None` when no file is named.

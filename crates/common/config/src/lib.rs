@@ -10,12 +10,15 @@
 
 pub mod cgroup;
 mod config;
+mod console;
 mod ensemble;
 pub mod environment;
 mod error;
 mod exit_code;
+mod extensions;
 mod jaas_file;
 mod java_command;
+mod jmx_attributes;
 mod jvm_options;
 pub mod keys;
 mod krb5_conf;
@@ -26,7 +29,10 @@ mod membership;
 mod note;
 mod origin;
 pub mod preflight;
+mod prometheus;
 mod properties_file;
+mod quorum_tuning;
+mod sasl_settings;
 pub mod secrets;
 mod sections;
 mod security;
@@ -48,18 +54,26 @@ pub use config::{
     FourLetterWords, Limits, Listeners, Metrics, MetricsProvider, PathStats, Purge,
     RequestThrottle, Size, Source, Storage, Tree,
 };
+pub use console::{Console, ConsoleMode};
 pub use ensemble::{Ensemble, MultiAddress, QuorumSasl, QuorumTls};
 pub use error::Error;
 pub use exit_code::ExitCode;
-pub use jaas_file::{LoginFileError, login_config, path_of_url};
+pub use extensions::Extensions;
+pub use jaas_file::{
+    JaasUsersError, LoginFileError, is_jaas_pipe, jaas_users, login_config, path_of_url,
+};
 pub use java_command::{JavaCommand, is_main_class};
+pub use jmx_attributes::JmxAttributes;
 pub use krb5_conf::Krb5Conf;
 pub use load::config_version_of_name;
 pub use membership::read_members;
 pub use note::Note;
 pub use origin::Origin;
+pub use prometheus::{HttpProtocol, InvalidPort, MetricsPort, Prometheus};
 pub use properties_file::{escape as escape_non_ascii, parse_properties};
 pub use proto::ServerId;
+pub use quorum_tuning::QuorumTuning;
+pub use sasl_settings::SaslSettings;
 pub use stored_list::StoredList;
 pub use suggest::key as nearest_key;
 pub use system_properties::{Property, SystemProperties};

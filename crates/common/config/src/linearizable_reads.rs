@@ -5,12 +5,12 @@ use crate::settings::Settings;
 
 /// The roots of the subtrees whose reads are linearizable; `/` for true, none for false.
 pub(crate) fn read(settings: Settings<'_>) -> Result<Vec<String>, Error> {
-    let names = ["zookeeper.oxkeeper.linearizableReads", "oxkeeper.linearizableReads"];
-    let set = names.into_iter().find_map(|name| Some((name, settings.text(name)?)));
-    let Some((name, text)) = set else { return Ok(Vec::new()) };
+    let Some((name, text)) = settings.own_entry("oxkeeper.linearizableReads") else {
+        return Ok(Vec::new());
+    };
     parse(text).ok_or_else(|| {
         settings.unusable(
-            name,
+            &name,
             "must be true, false, or absolute paths with commas between them, such as /locks,/config",
         )
     })

@@ -1,17 +1,19 @@
 //! Puts a [`Config`] together from its sources.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use net::IpPreference;
 
 use crate::membership::{self, ListReader};
 use crate::secrets::hide_in_text;
 use crate::settings::{self, Settings};
 use crate::static_file::StaticFile;
 use crate::{
-    Config, Ensemble, Error, ListenAddress, Member, Membership, MultiAddress, Note, Origin,
-    Properties, Quorum, QuorumSasl, QuorumTls, Role, ServerId, Source, SystemProperties,
-    list_choice, preflight, properties_file, sections, security, text, tls_dir, values,
+    Config, Ensemble, Error, Extensions, JmxAttributes, ListenAddress, Member, Membership,
+    MultiAddress, Note, Origin, Prometheus, Properties, Quorum, QuorumSasl, QuorumTls,
+    QuorumTuning, Role, ServerId, Source, SystemProperties, list_choice, preflight,
+    properties_file, sections, security, text, tls_dir, values,
 };
 
 impl Config {
@@ -164,9 +166,13 @@ impl Config {
             connection_throttle: sections::connection_throttle(settings, &mut notes)?,
             auth,
             four_letter_words: sections::four_letter_words(settings),
-            admin: sections::admin(settings)?,
+            admin: sections::admin(settings, &source)?,
             audit: sections::audit(settings)?,
+            prometheus: Prometheus::read(&metrics),
             metrics,
+            jmx: JmxAttributes::read(settings),
+            extensions: Extensions::read(settings),
+            ip_preference: IpPreference::from_properties(|name| settings.text(name)),
             path_stats: sections::path_stats(settings, &mut notes)?,
             linearizable_reads: crate::linearizable_reads::read(settings)?,
             ensemble: between_servers(&read, settings)?,
@@ -295,6 +301,9 @@ fn between_servers(read: &StaticFile, settings: Settings<'_>) -> Result<Ensemble
             // Java's pool never has fewer.
             cnxn_threads: read.quorum_cnxn_threads.max(20),
         },
+        leader_serves: !settings.is("zookeeper.leaderServes", "no"),
+        read_only_mode: settings.trimmed_bool("readonlymode.enabled"),
+        tuning: QuorumTuning::read(settings),
     })
 }
 

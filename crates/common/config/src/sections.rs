@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use crate::settings::Settings;
 use crate::static_file::StaticFile;
 use crate::{
-    Admin, Audit, Auth, AuthProvider, Compression, ConnectionThrottle, DigestAlgorithm, Error,
-    FourLetterWords, Limits, Listeners, Metrics, MetricsProvider, Note, Origin, PathStats, Purge,
-    RequestThrottle, Size, Source, Storage, SystemProperties, Tree, values,
+    Admin, Audit, Auth, AuthProvider, Compression, ConnectionThrottle, Console, DigestAlgorithm,
+    Error, FourLetterWords, Limits, Listeners, Metrics, MetricsProvider, Note, Origin, PathStats,
+    Purge, RequestThrottle, SaslSettings, Size, Source, Storage, SystemProperties, Tree, values,
 };
 
 pub fn listeners(read: &StaticFile, settings: Settings<'_>, notes: &mut Vec<Note>) -> Listeners {
@@ -35,6 +35,15 @@ pub fn listeners(read: &StaticFile, settings: Settings<'_>, notes: &mut Vec<Note
             notes,
         ),
         tcp_keep_alive: settings.bool("zookeeper.clientTcpKeepAlive"),
+        is_unified_with_tls_dir: settings.text("zookeeper.oxkeeper.tls.dir").is_some()
+            && settings.trimmed_bool("zookeeper.client.portUnification"),
+        io_threads: settings.decimal("zookeeper.nio.numSelectorThreads"),
+        tls_handshakes_max: settings
+            .decimal("zookeeper.netty.server.outstandingHandshake.limit")
+            .filter(|max| *max > 0),
+        drop_tls_handshakes_early: settings
+            .trimmed_bool("zookeeper.netty.server.earlyDropSecureConnectionHandshakes"),
+        reload_cert_files: settings.trimmed_bool("zookeeper.client.certReload"),
     }
 }
 
@@ -100,9 +109,7 @@ pub fn purge(read: &StaticFile, settings: Settings<'_>) -> Result<Purge, Error> 
 /// The limit deletes files, so a number needs its unit: 80 or 0.8 could mean many things.
 fn disk_limit(settings: Settings<'_>) -> Result<Option<Size>, Error> {
     const MIN_BYTES: u64 = 1 << 20;
-    let names = ["zookeeper.oxkeeper.diskLimit", "oxkeeper.diskLimit"];
-    let set = names.into_iter().find_map(|name| Some((name, settings.text(name)?)));
-    let Some((name, text)) = set else { return Ok(None) };
+    let Some((name, text)) = settings.own_entry("oxkeeper.diskLimit") else { return Ok(None) };
     let is_digits = text.trim().bytes().all(|byte| byte.is_ascii_digit());
     let has_unit = text.trim().ends_with(|c: char| c.is_ascii_alphabetic());
     match values::size(text) {
@@ -110,7 +117,7 @@ fn disk_limit(settings: Settings<'_>) -> Result<Option<Size>, Error> {
         Some(size @ Size::Bytes(MIN_BYTES..)) if is_digits || has_unit => Ok(Some(size)),
         Some(size @ Size::Percent(1..=100)) => Ok(Some(size)),
         _ => Err(settings.unusable(
-            name,
+            &name,
             "must be a size of at least 1m such as 500m or 20g, a share of the volume in whole \
              percent such as 80%, or 0 for no limit",
         )),
@@ -126,7 +133,7 @@ pub fn tree(settings: Settings<'_>, notes: &mut Vec<Note>) -> Tree {
         emulate_353_ttl: settings.bool("zookeeper.emulate353TTLNodes"),
         digest: settings.bool_or_true("zookeeper.digest.enabled"),
         close_session_txn: settings.bool_or_true("zookeeper.closeSessionTxn.enabled"),
-        eager_acl_check: settings.bool("zookeeper.enableEagerACLCheck"),
+        eager_acl_check: settings.trimmed_bool("zookeeper.enableEagerACLCheck"),
         container_check_interval_ms: settings.positive(
             "znode.container.checkIntervalMs",
             60_000,
@@ -163,20 +170,21 @@ pub fn limits(settings: Settings<'_>, notes: &mut Vec<Note>) -> Result<Limits, E
         multi_read_max_bytes: Some(settings.long_count("zookeeper.multiRead.maxResponseBytes", 0))
             .filter(|bytes| *bytes > 0),
         memory: memory_limit(settings)?,
+        slow_request_threshold_ms: settings.decimal("zookeeper.request.warningthresholdms"),
     })
 }
 
 fn memory_limit(settings: Settings<'_>) -> Result<Option<Size>, Error> {
     /// Less is most likely a number whose unit was forgotten.
     const MIN_BYTES: u64 = 1 << 20;
-    let names = ["zookeeper.oxkeeper.memoryLimit", "oxkeeper.memoryLimit"];
-    let set = names.into_iter().find_map(|name| Some((name, settings.text(name)?)));
-    let Some((name, text)) = set else { return Ok(Some(Size::Percent(60))) };
+    let Some((name, text)) = settings.own_entry("oxkeeper.memoryLimit") else {
+        return Ok(Some(Size::Percent(60)));
+    };
     match values::size(text) {
         Some(Size::Bytes(0)) => Ok(None),
         Some(size @ (Size::Bytes(MIN_BYTES..) | Size::Percent(1..=100))) => Ok(Some(size)),
         _ => Err(settings.unusable(
-            name,
+            &name,
             "must be a size of at least 1m such as 200m or 4g, a percentage such as 60%, or 0 for \
              no limit",
         )),
@@ -272,6 +280,7 @@ pub fn auth(settings: Settings<'_>, notes: &mut Vec<Note>) -> Result<Auth, Error
         extra_providers,
         enforced_schemes: enforced_schemes(settings, &offered)?,
         allow_sasl_failed_clients: settings.bool("zookeeper.allowSaslFailedClients"),
+        sasl: SaslSettings::read(settings),
     })
 }
 
@@ -392,13 +401,15 @@ pub fn four_letter_words(settings: Settings<'_>) -> FourLetterWords {
     FourLetterWords { all, words }
 }
 
-pub fn admin(settings: Settings<'_>) -> Result<Admin, Error> {
+pub fn admin(settings: Settings<'_>, source: &Source) -> Result<Admin, Error> {
+    const SUPER_USER_ONLY: &str = "oxkeeper.admin.superUserOnly";
+    let command_url = settings.text("zookeeper.admin.commandURL").unwrap_or("/commands");
     Ok(Admin {
         enabled: !settings.is("zookeeper.admin.enableServer", "false"),
         address: settings.text("zookeeper.admin.serverAddress").unwrap_or("127.0.0.1").to_owned(),
         port: settings.int("zookeeper.admin.serverPort", 8080),
         idle_timeout_ms: settings.int("zookeeper.admin.idleTimeout", 30_000),
-        command_url: settings.text("zookeeper.admin.commandURL").unwrap_or("/commands").to_owned(),
+        command_url: command_url.to_owned(),
         port_unification: settings.bool("zookeeper.admin.portUnification"),
         force_https: settings.bool("zookeeper.admin.forceHttps"),
         need_client_auth: settings.bool("zookeeper.admin.needClientAuth"),
@@ -407,6 +418,12 @@ pub fn admin(settings: Settings<'_>) -> Result<Admin, Error> {
         snapshot_enabled: settings.bool_or_true("zookeeper.admin.snapshot.enabled"),
         restore_enabled: settings.bool_or_true("zookeeper.admin.restore.enabled"),
         use_x_forwarded_for: settings.bool("zookeeper.IPAuthenticationProvider.usexforwardedfor"),
+        super_user_only: settings.own_protection(SUPER_USER_ONLY, false),
+        is_super_user_only_mistyped: settings
+            .own(SUPER_USER_ONLY)
+            .is_some_and(|text| values::strict_bool(text).is_none()),
+        open_root: settings.own_bool("oxkeeper.admin.openRoot", false),
+        console: Console::read(settings, source, command_url),
     })
 }
 

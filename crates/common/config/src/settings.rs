@@ -1,5 +1,7 @@
 //! Lenient reading of properties, and the checks that every set property gets.
 
+use std::str::FromStr;
+
 use crate::keys::{self, KeySpec, Style};
 use crate::static_file::note_of_status;
 use crate::{Error, Note, Origin, Property, SystemProperties, suggest, values};
@@ -13,6 +15,38 @@ impl<'a> Settings<'a> {
     /// The text, if set.
     pub fn text(self, name: &str) -> Option<&'a str> {
         self.0.value(name)
+    }
+
+    /// The full name and the text of a setting that Java does not have. It is a line of `zoo.cfg`,
+    /// or a property with or without the prefix `zookeeper.`.
+    pub fn own_entry(self, key: &str) -> Option<(String, &'a str)> {
+        let names = [format!("zookeeper.{key}"), key.to_owned()];
+        names.into_iter().find_map(|name| self.text(&name).map(|text| (name, text)))
+    }
+
+    /// The trimmed text of a setting that Java does not have.
+    pub fn own(self, key: &str) -> Option<&'a str> {
+        self.own_entry(key).map(|(_, text)| text.trim())
+    }
+
+    /// A switch that Java does not have. Any text but `true` turns it off.
+    pub fn own_bool(self, key: &str, default: bool) -> bool {
+        self.own(key).map_or(default, values::lenient_bool)
+    }
+
+    /// A protection that Java does not have. Only `false` turns it off, so a typing error cannot.
+    pub fn own_protection(self, key: &str, default: bool) -> bool {
+        self.own(key).map_or(default, |text| !text.eq_ignore_ascii_case("false"))
+    }
+
+    /// A decimal number, which may have blanks around it. `None` if it does not fit into `T`.
+    pub fn decimal<T: FromStr>(self, name: &str) -> Option<T> {
+        self.text(name)?.trim().parse().ok()
+    }
+
+    /// True for the word `true`, which may have blanks around it.
+    pub fn trimmed_bool(self, name: &str) -> bool {
+        self.0.is_true(name)
     }
 
     /// A 32-bit number.

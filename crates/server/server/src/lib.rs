@@ -35,8 +35,8 @@ mod status;
 mod system;
 
 pub use admin::{
-    Access, Action, ConsoleMode, Declaration, MemberPort, Requirement, RouteError, Routes, Slot,
-    Slots, Version, admin_routes, counted, json_response,
+    Access, Action, Declaration, MemberPort, Requirement, RouteError, Routes, Slot, Slots, Version,
+    admin_routes, counted, json_response,
 };
 pub use ensemble::EnsembleError;
 pub use failure::Failure;

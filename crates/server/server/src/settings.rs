@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use config::{AuthProvider, Compression, Config, DigestAlgorithm, Size};
+use config::{AuthProvider, Compression, Config, DigestAlgorithm, JaasUsersError, Size};
 use history::{History, LogFiles};
 use membership::ChangeRules;
 use peer::auth::{AccessControl, Algorithm, Digest, Ensemble, Rules, Sasl, X509};
@@ -27,8 +27,6 @@ const IO_THREADS_MAX: usize = 64;
 pub(crate) const SHARED_MIN_BYTES: usize = 32 << 10;
 /// A standalone server's session ids contain server id 1, although it reports 0.
 const STANDALONE: ServerId = ServerId(1);
-pub(crate) const JAAS_FILE: &str = "java.security.auth.login.config";
-pub(crate) const JAAS_SECTION: &str = "zookeeper.sasl.serverconfig";
 
 pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) -> Settings {
     let (tree, ensemble) = (&config.tree, &config.ensemble);
@@ -41,8 +39,7 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
         snap_count: u64::from(config.storage.snap_count),
         snap_size_bytes: config.storage.snap_size_limit_bytes,
         digest: tree.digest,
-        records_writers: own_setting(config, "oxkeeper.recordWriters")
-            .is_none_or(|value| value.eq_ignore_ascii_case("true")),
+        records_writers: config.extensions.record_writers,
         close_session_txn: tree.close_session_txn,
         enforce_quota: tree.enforce_quota,
         local_sessions: match (ensemble.local_sessions, ensemble.local_sessions_upgrading) {
@@ -50,7 +47,7 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
             (true, false) => LocalSessions::Local,
             (true, true) => LocalSessions::Upgrading,
         },
-        eager_acl_check: config.properties.is_true("zookeeper.enableEagerACLCheck"),
+        eager_acl_check: tree.eager_acl_check,
         dialect: dialect(config),
         reconfig: ensemble.reconfig_enabled.then_some(ChangeRules {
             several_addresses: ensemble.multi_address.enabled,
@@ -97,11 +94,10 @@ pub fn memory_limit(config: &Config) -> Option<usize> {
 
 /// `nio.numSelectorThreads`; by default the number of CPUs minus one for the log thread.
 pub(crate) fn io_threads(config: &Config, processors: usize) -> usize {
-    io_thread_count(config.properties.value("zookeeper.nio.numSelectorThreads"), processors)
+    io_thread_count(config.listeners.io_threads, processors)
 }
 
-fn io_thread_count(configured: Option<&str>, processors: usize) -> usize {
-    let configured = configured.and_then(|count| count.trim().parse().ok());
+fn io_thread_count(configured: Option<usize>, processors: usize) -> usize {
     configured.unwrap_or(processors.saturating_sub(1)).clamp(1, IO_THREADS_MAX)
 }
 
@@ -149,16 +145,14 @@ pub(crate) fn has_super_user(config: &Config) -> bool {
 
 /// False if the JAAS file shows that nobody can log in under this name.
 fn may_use_sasl(config: &Config, name: &str) -> bool {
-    let properties = &config.properties;
-    let file = properties.value(JAAS_FILE).map(config::path_of_url);
-    // A pipe can be read only once.
-    if file.is_some_and(|path| path.exists() && !path.is_file()) {
+    if config::is_jaas_pipe(&config.properties) {
         return true;
     }
-    let Ok(Some((_, sections))) = config::login_config(properties) else { return false };
-    let section = properties.value(JAAS_SECTION).unwrap_or("Server");
-    sasl::KerberosLogin::of_section(&sections, section).is_some()
-        || sasl::Users::of_section(&sections, section).is_ok_and(|it| it.password(name).is_some())
+    match config::jaas_users(&config.properties, config.auth.sasl.section()) {
+        Ok(users) => users.password(name).is_some(),
+        Err(JaasUsersError::Kerberos { .. }) => true,
+        Err(_) => false,
+    }
 }
 
 pub(crate) fn tree(config: &Config, hash_seed: u64) -> Options {
@@ -186,8 +180,13 @@ pub(crate) fn files(
 }
 
 pub(crate) fn history(config: &Config, vfs: Arc<dyn Vfs>) -> History {
-    let files = LogFiles::new(vfs, data_dirs(config), limits(config), initial_counter(config));
-    History::new(files, recent_history_bytes(memory_limit(config)), replays_watches(config))
+    let files = LogFiles::new(
+        vfs,
+        data_dirs(config),
+        limits(config),
+        config.ensemble.tuning.initial_zxid_counter,
+    );
+    History::new(files, recent_history_bytes(memory_limit(config)), config.extensions.watch_replay)
 }
 
 /// The budget does not count recent transactions, so they must fit into the margin above the limit.
@@ -197,14 +196,7 @@ fn recent_history_bytes(memory_limit: Option<usize>) -> usize {
 }
 
 pub(crate) fn dialect(config: &Config) -> Dialect {
-    match own_setting(config, "oxkeeper.clickhouse") {
-        Some(value) if value.eq_ignore_ascii_case("true") => Dialect::ClickHouse,
-        _ => Dialect::ZooKeeper,
-    }
-}
-
-pub(crate) fn replays_watches(config: &Config) -> bool {
-    own_setting(config, "oxkeeper.watchReplay").is_some_and(|it| it.eq_ignore_ascii_case("true"))
+    if config.extensions.clickhouse { Dialect::ClickHouse } else { Dialect::ZooKeeper }
 }
 
 fn log(config: &Config) -> LogOptions {
@@ -242,23 +234,6 @@ pub(crate) fn limits(config: &Config) -> Limits {
     }
 }
 
-/// A setting that Java does not have: a line of `zoo.cfg`, or a property of the same name.
-pub(crate) fn own_setting<'a>(config: &'a Config, name: &str) -> Option<&'a str> {
-    let properties = &config.properties;
-    properties.value(&format!("zookeeper.{name}")).or_else(|| properties.value(name)).map(str::trim)
-}
-
-/// `None` if it is not set, or no number.
-pub(crate) fn slow_threshold_ms(config: &Config) -> Option<i64> {
-    config.properties.value("zookeeper.request.warningthresholdms")?.trim().parse().ok()
-}
-
-/// Java reads a decimal number and joins it to the epoch.
-pub(crate) fn initial_counter(config: &Config) -> u32 {
-    let value = config.properties.value("zookeeper.testingonly.initialZxid");
-    value.and_then(|value| value.trim().parse().ok()).unwrap_or(0)
-}
-
 fn recovery(config: &Config, limits: Limits) -> RecoveryOptions {
     RecoveryOptions {
         limits,
@@ -267,19 +242,15 @@ fn recovery(config: &Config, limits: Limits) -> RecoveryOptions {
         snapshot: snapshot(config),
         digest_enabled: config.tree.digest,
         last_zxid_enabled: config.storage.serialize_last_processed_zxid,
-        initial_counter: initial_counter(config),
+        initial_counter: config.ensemble.tuning.initial_zxid_counter,
     }
 }
 
 fn replays(config: &Config) -> ReplayLimits {
-    let defaults = ReplayLimits::default();
-    let value = |name| config.properties.value(name).map(str::trim);
-    let always = value("zookeeper.commitLogCount").and_then(|count| count.parse().ok());
-    let factor: f64 =
-        value("zookeeper.snapshotSizeFactor").and_then(|text| text.parse().ok()).unwrap_or(0.33);
+    let tuning = &config.ensemble.tuning;
     ReplayLimits {
-        always: always.unwrap_or(0).max(defaults.always),
-        permille: (factor >= 0.0).then_some((factor * 1000.0) as u64),
+        always: tuning.commit_log_count.max(ReplayLimits::default().always),
+        permille: tuning.snapshot_size_permille,
     }
 }
 
@@ -326,7 +297,7 @@ mod tests {
     fn the_default_number_of_io_threads_follows_the_processors() {
         let counts = [1, 2, 3, 8, 32, 256].map(|processors| io_thread_count(None, processors));
         assert_eq!(counts, [1, 1, 2, 7, 31, 64]);
-        assert_eq!(io_thread_count(Some(" 4 "), 2), 4);
-        assert_eq!(io_thread_count(Some("0"), 8), 1);
+        assert_eq!(io_thread_count(Some(4), 2), 4);
+        assert_eq!(io_thread_count(Some(0), 8), 1);
     }
 }

@@ -57,7 +57,7 @@ impl Shared {
             policy: Policy::new(&config, &rules),
             access_log: AccessLog::new(rules.clone(), events.clone(), config.audit.enabled),
             events,
-            slow_requests: SlowRequests::new(settings::slow_threshold_ms(&config)),
+            slow_requests: SlowRequests::new(config.limits.slow_request_threshold_ms),
             passwords: PasswordThrottle::default(),
             password_checks: PasswordChecks::default(),
             rules,

@@ -48,7 +48,7 @@ impl Status {
         Status {
             state: AtomicU8::new(State::Starting as u8),
             role: AtomicU8::new(0),
-            leader_serves: config.properties.value("zookeeper.leaderServes") != Some("no"),
+            leader_serves: config.ensemble.leader_serves,
             learner_master: AtomicI64::new(-1),
             leader: AtomicI64::new(-1),
             members: RwLock::new(Arc::new(config.ensemble.membership.clone())),

@@ -4,6 +4,7 @@ mod common;
 mod ensembles;
 mod environment;
 mod every_key;
+mod extensions;
 mod never_panics;
 mod notes;
 mod preflight;

@@ -17,7 +17,7 @@ use super::Capability;
 use super::denial::Denial;
 use super::principal::{Origin, Principal};
 use super::root_acl::{RootAcl, has_all_permissions};
-use crate::settings::{has_super_user, own_setting};
+use crate::settings::has_super_user;
 
 const SUPER_USER_ONLY: &str = "oxkeeper.admin.superUserOnly";
 const OPEN_ROOT: &str = "oxkeeper.admin.openRoot";
@@ -71,13 +71,13 @@ pub(crate) struct Policy {
 
 impl Policy {
     pub(crate) fn new(config: &Config, rules: &Rules) -> Self {
-        let (is_super_user_only, trusts_open_root) = read_switches(config);
-        let client_tls = || tls::Settings::read(Family::Clients, |it| config.properties.value(it));
+        warn_of_switches(config);
+        let client_tls = || tls::Settings::read(Family::Clients, |name| config.tls_setting(name));
         Policy {
             rules: Rules { skip_acl: false, ..rules.clone() },
             skips_acls: rules.skip_acl,
-            is_super_user_only,
-            trusts_open_root,
+            is_super_user_only: config.admin.super_user_only,
+            trusts_open_root: config.admin.open_root,
             requires_certificate: config.listeners.plain.is_none()
                 && config.listeners.secure.is_some()
                 && client_tls().map_or(true, |tls| tls.client_auth == ClientAuth::Need),
@@ -214,30 +214,27 @@ impl Policy {
     }
 }
 
-/// Reads `superUserOnly` and `openRoot`. A mistyped value leaves the protection on.
-fn read_switches(config: &Config) -> (bool, bool) {
-    let is = |name, word| own_setting(config, name).map(|it| it.eq_ignore_ascii_case(word));
-    let is_super_user_only = is(SUPER_USER_ONLY, "false") == Some(false);
-    let trusts_open_root = is(OPEN_ROOT, "true") == Some(true);
-    if is_super_user_only && is(SUPER_USER_ONLY, "true") == Some(false) {
+/// Warns of values of `superUserOnly` and `openRoot` that are mistyped, useless or dangerous.
+fn warn_of_switches(config: &Config) {
+    let admin = &config.admin;
+    if admin.is_super_user_only_mistyped {
         warn!("{SUPER_USER_ONLY} must be true or false, so true is used");
     }
-    if is_super_user_only && !has_super_user(config) {
+    if admin.super_user_only && !has_super_user(config) {
         warn!(
             "Nobody can administer this server: {SUPER_USER_ONLY} is set, but there is no super \
              user. Set DigestAuthenticationProvider.superDigest"
         );
     }
-    match (trusts_open_root, is_super_user_only) {
-        (true, true) => warn!("{OPEN_ROOT} has no effect, because {SUPER_USER_ONLY} is set"),
-        (true, false) => warn!(
+    if admin.open_root && admin.super_user_only {
+        warn!("{OPEN_ROOT} has no effect, because {SUPER_USER_ONLY} is set");
+    } else if admin.open_root {
+        warn!(
             "{OPEN_ROOT}=true: while / is open to all, anyone who reaches this server is an \
              administrator, and can download or replace all data. Restrict the ACL of /, or \
              configure the super user (DigestAuthenticationProvider.superDigest) and remove the setting"
-        ),
-        (false, _) => {}
+        );
     }
-    (is_super_user_only, trusts_open_root)
 }
 
 #[cfg(test)]

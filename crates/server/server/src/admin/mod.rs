@@ -41,7 +41,6 @@ mod version;
 pub use authorization::access::{Access, MemberPort};
 pub use authorization::gate::Action;
 pub use authorization::routes::{Declaration, Requirement, Routes};
-pub use console::ConsoleMode;
 pub(crate) use figures::sample_figures;
 pub(crate) use four_letter::FourLetterThread;
 pub(crate) use handle::{ServerHandle, ServerInfo};

@@ -6,16 +6,17 @@ use axum::extract::State;
 use axum::middleware::from_fn_with_state;
 use axum::{Extension, Router};
 use config::Config;
+use tracing::warn;
 
 use super::authorization::access::Access;
 use super::authorization::gate::{self, Gate};
 use super::authorization::routes::Requirement::{self, Authenticated, Client, Public};
 use super::authorization::routes::{Declaration, Routes};
-use super::commands::dispatch;
+use super::commands::{self, dispatch};
 use super::context::Admin;
 use super::diagnostics::{health, load, log_level, ports, top_paths};
 use super::jmx::Exporter;
-use super::{backup, changes, commands, console, members, metrics, sessions};
+use super::{backup, changes, console, members, metrics, sessions};
 use crate::access::Capability::{Observe, Operate};
 
 /// All routes and commands of an admin port with this configuration, with `api` among them.
@@ -68,7 +69,9 @@ fn metrics_routes() -> Routes<Arc<Admin>> {
 
 /// The router of the admin port.
 pub(super) fn router(admin: Arc<Admin>, api: Routes) -> Router {
-    console::explain_mode(admin.server.config());
+    if let Some(warning) = &admin.server.config().admin.console.warning {
+        warn!("{warning}");
+    }
     guarded(&admin, routes(admin.server.config(), api))
         .route_layer(from_fn_with_state(admin.clone(), console::guard))
         .fallback(dispatch::command)

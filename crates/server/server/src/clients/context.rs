@@ -63,7 +63,7 @@ impl Clients {
             throttle: ConnectionThrottle::new(config.connection_throttle.clone(), now_ms, seed),
             path_stats: config.path_stats.clone().map(PathStats::new),
             tenants: Tenants::default(),
-            watch_replay: crate::settings::replays_watches(config).then(WatchReplay::default),
+            watch_replay: config.extensions.watch_replay.then(WatchReplay::default),
             tls,
             sasl,
             port: AtomicI32::new(port),

@@ -19,7 +19,7 @@ pub(super) fn quorum_sasl(
     }
     let jaas = Jaas::read(config)?
         .ok_or_else(|| SaslError::NoFile("quorum.auth.enableSasl=true".to_owned()))?;
-    let is_canonical = is_canonical(config);
+    let is_canonical = config.auth.sasl.canonical_host_names;
     let section = &wanted.learner_login_context;
     let identity = || jaas.identity(section, &wanted.service_principal, is_canonical);
     Ok(Some(Arc::new(QuorumSasl {
@@ -28,9 +28,4 @@ pub(super) fn quorum_sasl(
         is_required: wanted.server_required,
         identity: wanted.learner_required.then(identity).transpose()?,
     })))
-}
-
-/// Whether principals contain canonical host names.
-pub(super) fn is_canonical(config: &Config) -> bool {
-    config.properties.is_true("zookeeper.kerberos.canonicalizeHostNames")
 }

@@ -77,7 +77,7 @@ fn warn_of_own_certificate(config: &Config, stores: Arc<Stores>, dns: Dns) -> io
 }
 
 fn settings(config: &Config) -> Result<Settings, Error> {
-    Settings::read(Family::Servers, |name| config.properties.value(name))
+    Settings::read(Family::Servers, |name| config.tls_setting(name))
 }
 
 struct Stores {

@@ -19,20 +19,12 @@ use zab::integrity::Recovered;
 use zab::wire::HostPort;
 use zab::{Recovery, election, member};
 
-use super::sasl::{is_canonical, quorum_sasl};
+use super::sasl::quorum_sasl;
 use super::tls::quorum_tls;
 use crate::clients::auth::jaas::SaslError;
-use crate::settings::{initial_counter, own_setting};
 
 /// The minimum time without a leader before read-only mode starts.
 const READ_ONLY_AFTER_MS: i64 = 2000;
-
-/// A leader without followers steps down after this if its voters are looking again. By default
-/// Java waits for initLimit, and no client can write meanwhile.
-const EPOCH_WAIT_MS: i64 = 2000;
-
-/// Longer than a disk stall of a second, and short enough for a failover within two.
-const HEARTBEAT_TIMEOUT_MS: i64 = 1400;
 
 /// Why a server cannot join its ensemble.
 #[derive(Debug, Error)]
@@ -97,7 +89,7 @@ impl Topology {
         let joining = pending.map(|pending| pending.list().members.clone()).unwrap_or_default();
         let former = ensemble.stored_list.iter().flat_map(config::StoredList::former_members);
         let former = former.map(|member| (member.id, member.clone())).collect();
-        let hosts = Arc::new(MemberHosts::new(is_canonical(config)));
+        let hosts = Arc::new(MemberHosts::new(config.auth.sasl.canonical_host_names));
         let (tls, sasl) = (quorum_tls(config, &hosts)?, quorum_sasl(config, &hosts)?);
         let is_binding = Arc::new(AtomicBool::new(true));
         let topology = Topology {
@@ -165,8 +157,8 @@ impl Topology {
             former_members: self.former.keys().copied().collect(),
             recovered,
             read_only_after_ms: config
-                .properties
-                .is_true("readonlymode.enabled")
+                .ensemble
+                .read_only_mode
                 .then(|| i64::from(config.tick_time_ms).max(READ_ONLY_AFTER_MS)),
         }
     }
@@ -190,17 +182,14 @@ impl Topology {
         settings.listen_on_all_addresses = config.ensemble.listen_on_all_addresses;
         settings.is_binding = self.is_binding.clone();
         settings.announces_all_addresses = config.ensemble.multi_address.enabled;
-        settings.connect_timeout = millis(config, "zookeeper.cnxTimeout", 5000);
+        settings.connect_timeout = config.ensemble.tuning.connect_timeout;
         let silence_ms = ticks_ms(config, config.ensemble.sync_limit_ticks);
-        settings.handshake_timeout = match number(config, "zookeeper.quorumCnxnTimeoutMs") {
-            Some(ms) if ms >= 0 => Duration::from_millis(ms as u64),
-            _ => Duration::from_millis(silence_ms.max(1) as u64),
-        };
+        let silence = Duration::from_millis(silence_ms.max(1) as u64);
+        settings.handshake_timeout = config.ensemble.tuning.handshake_timeout.unwrap_or(silence);
         settings.keep_alive = config.listeners.tcp_keep_alive;
         settings.tls.clone_from(&self.tls);
         settings.sasl.clone_from(&self.sasl);
-        let attempts = number(config, "zookeeper.electionPortBindRetry");
-        settings.bind_attempts = attempts.and_then(|count| u32::try_from(count).ok()).unwrap_or(3);
+        settings.bind_attempts = config.ensemble.tuning.election_bind_attempts;
         settings
     }
 
@@ -225,7 +214,7 @@ impl Topology {
         settings.sasl.clone_from(&self.sasl);
         let ticks = ensemble.init_limit_ticks.saturating_add(ensemble.sync_limit_ticks);
         settings.read_timeout = Duration::from_millis(ticks_ms(config, ticks).max(1) as u64);
-        settings.tracked_packets_max = tracked_packets_max(config);
+        settings.tracked_packets_max = ensemble.tuning.tracked_packets_max;
         settings.limits = limits;
         settings
     }
@@ -235,8 +224,7 @@ impl Topology {
         if self.members[&self.me].role != Role::Observer {
             return Duration::ZERO;
         }
-        millis(config, "zookeeper.observer.reconnectDelayMs", 0)
-            + millis(config, "zookeeper.observer.election.DelayMs", 200)
+        config.ensemble.tuning.observer_backoff_max
     }
 
     /// The observer masters, shuffled to spread the observers over them.
@@ -273,11 +261,11 @@ impl Topology {
             ticks => ticks,
         };
         settings.connect_timeout = Duration::from_millis(ticks_ms(config, ticks).max(1) as u64);
-        settings.attempt_pause = millis(config, "zookeeper.leaderConnectDelayDuringRetryMs", 100);
+        settings.attempt_pause = ensemble.tuning.leader_retry_pause;
         settings.keep_alive = config.listeners.tcp_keep_alive;
         settings.tls.clone_from(&self.tls);
         settings.sasl.clone_from(&self.sasl);
-        settings.tracked_packets_max = tracked_packets_max(config);
+        settings.tracked_packets_max = ensemble.tuning.tracked_packets_max;
         settings.limits = limits;
         Some(settings)
     }
@@ -300,64 +288,35 @@ fn without_local_settings(list: &Membership) -> Result<Configuration, membership
 pub(super) fn member_settings(config: &Config) -> member::Settings {
     let ensemble = &config.ensemble;
     let defaults = member::Settings::default();
-    let interval = |name, default| number(config, name).filter(|ms| *ms > 0).unwrap_or(default);
-    let epoch_wait_ms = number(config, "zookeeper.leader.maxTimeToWaitForEpoch");
-    let epoch_wait_ms = epoch_wait_ms.unwrap_or(EPOCH_WAIT_MS);
-    let syncs_max = |name, default: usize| {
-        let max = number(config, name).and_then(|max| max.try_into().ok());
-        max.filter(|max| *max > 0).unwrap_or(default)
-    };
+    let tuning = &ensemble.tuning;
     member::Settings {
-        is_leader_without_clients: config.properties.value("zookeeper.leaderServes") == Some("no"),
+        is_leader_without_clients: !ensemble.leader_serves,
         client_port: config.listeners.plain.as_ref().map_or(0, |address| address.port),
         is_observer_master: ensemble.observer_master_port.is_some(),
         election: election::Settings {
-            notification_interval_min_ms: interval(
-                "zookeeper.fastleader.minNotificationInterval",
-                defaults.election.notification_interval_min_ms,
-            ),
-            notification_interval_max_ms: interval(
-                "zookeeper.fastleader.maxNotificationInterval",
-                defaults.election.notification_interval_max_ms,
-            ),
+            notification_interval_min_ms: tuning
+                .notification_interval_min_ms
+                .unwrap_or(defaults.election.notification_interval_min_ms),
+            notification_interval_max_ms: tuning
+                .notification_interval_max_ms
+                .unwrap_or(defaults.election.notification_interval_max_ms),
             ..defaults.election
         },
         limits: zab::Limits {
             tick_ms: i64::from(config.tick_time_ms),
             init_ticks: i64::from(ensemble.init_limit_ticks),
             sync_ticks: i64::from(ensemble.sync_limit_ticks),
-            epoch_wait_max_ms: (epoch_wait_ms >= 0).then_some(epoch_wait_ms),
-            snap_syncs_max: syncs_max(
-                "zookeeper.leader.maxConcurrentSnapSyncs",
-                defaults.limits.snap_syncs_max,
-            ),
-            diff_syncs_max: syncs_max(
-                "zookeeper.leader.maxConcurrentDiffSyncs",
-                defaults.limits.diff_syncs_max,
-            ),
-            force_snapshot: config.properties.is_true("zookeeper.forceSnapshotSync"),
-            heartbeat_timeout_ms: heartbeat_timeout_ms(config),
-            initial_counter: initial_counter(config),
-            keeps_clients: own_setting(config, "oxkeeper.keepClients")
-                .is_none_or(|value| !value.eq_ignore_ascii_case("false")),
+            epoch_wait_max_ms: tuning.epoch_wait_max_ms,
+            snap_syncs_max: tuning.snap_syncs_max.unwrap_or(defaults.limits.snap_syncs_max),
+            diff_syncs_max: tuning.diff_syncs_max.unwrap_or(defaults.limits.diff_syncs_max),
+            force_snapshot: tuning.force_snapshot_sync,
+            heartbeat_timeout_ms: config.extensions.heartbeat_timeout_ms,
+            initial_counter: tuning.initial_zxid_counter,
+            keeps_clients: config.extensions.keep_clients,
             ..defaults.limits
         },
         ..defaults
     }
-}
-
-fn heartbeat_timeout_ms(config: &Config) -> i64 {
-    let timeout_ms =
-        own_setting(config, "oxkeeper.heartbeatTimeoutMs").and_then(|ms| ms.parse().ok());
-    timeout_ms.unwrap_or(HEARTBEAT_TIMEOUT_MS).max(0)
-}
-
-fn tracked_packets_max(config: &Config) -> usize {
-    if !config.properties.is_true("zookeeper.messageTracker.Enabled") {
-        return 0;
-    }
-    let size = number(config, "zookeeper.messageTracker.BufferSize");
-    size.and_then(|size| usize::try_from(size).ok()).unwrap_or(10)
 }
 
 fn election_addresses(member: &Member) -> Vec<HostPort> {
@@ -369,15 +328,6 @@ fn election_addresses(member: &Member) -> Vec<HostPort> {
 fn quorum_addresses(member: &Member) -> Vec<HostPort> {
     let address = |a: &config::PeerAddress| HostPort { host: a.host.clone(), port: a.quorum_port };
     member.addresses.iter().map(address).collect()
-}
-
-fn number(config: &Config, name: &str) -> Option<i64> {
-    config.properties.value(name)?.trim().parse().ok()
-}
-
-fn millis(config: &Config, name: &str, default: u64) -> Duration {
-    let ms = number(config, name).and_then(|ms| u64::try_from(ms).ok()).unwrap_or(default);
-    Duration::from_millis(ms)
 }
 
 fn ticks_ms(config: &Config, ticks: i32) -> i64 {

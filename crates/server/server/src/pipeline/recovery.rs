@@ -78,9 +78,7 @@ pub(crate) fn member_options(config: &Config) -> MemberOptions {
     let is_other = |member: &&config::Member| ensemble.my_id.is_none_or(|me| me.0 != member.id.0);
     MemberOptions {
         is_only_voter: !ensemble.membership.voters().any(|member| is_other(&member)),
-        empty_votes: settings::own_setting(config, "oxkeeper.emptyServerVotes")
-            .is_some_and(|value| value.eq_ignore_ascii_case("true")),
-        needs_all_voters: settings::own_setting(config, "oxkeeper.bootstrapNeedsAllVoters")
-            .is_some_and(|value| value.eq_ignore_ascii_case("true")),
+        empty_votes: config.extensions.empty_server_votes,
+        needs_all_voters: config.extensions.bootstrap_needs_all_voters,
     }
 }

@@ -81,7 +81,7 @@ pub(super) fn spawn_password_checks(
 pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Result<(), StartError> {
     let Some(tls) = &clients.tls else { return Ok(()) };
     shared.metrics.certificates.register("client", tls.keys.clone(), |keys| keys.expiry_s);
-    if !tls::config::is_watched(&shared.config) {
+    if !shared.config.listeners.reload_cert_files {
         return Ok(());
     }
     let (status, clients) = (shared.status.clone(), clients.clone());

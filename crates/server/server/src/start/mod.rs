@@ -12,7 +12,6 @@ use std::thread::{self, JoinHandle};
 
 use config::Config;
 use mio::Poll;
-use net::IpPreference;
 use peer::Input;
 use peer::auth::Rules;
 use storage::DirsLock;
@@ -80,7 +79,7 @@ impl Server {
         on_failure: impl Fn(Failure) + Send + Sync + 'static,
     ) -> Result<Self, StartError> {
         raise_descriptors_max();
-        IpPreference::from_properties(|name| config.properties.value(name)).install();
+        config.ip_preference.install();
         let rules = settings::rules(&config);
         check_schemes(&rules)?;
         let sasl = ClientSasl::new(&config, &rules)?;

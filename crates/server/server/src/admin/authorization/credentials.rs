@@ -105,7 +105,7 @@ pub(in crate::admin) fn presented_ids<'a>(
 }
 
 fn client_settings(server: &ServerHandle) -> Result<tls::Settings, tls::Error> {
-    tls::Settings::read(tls::Family::Clients, |name| server.config().properties.value(name))
+    tls::Settings::read(tls::Family::Clients, |name| server.config().tls_setting(name))
 }
 
 /// HTTPS has validated the certificate against the quorum trust store. As in Java, it is an

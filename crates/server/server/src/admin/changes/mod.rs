@@ -19,7 +19,6 @@ use super::authorization::access::Access;
 use super::context::Admin;
 use super::handle::ServerHandle;
 use super::http::route_error::RouteError;
-use crate::settings::own_setting;
 
 pub(super) async fn get(
     State(admin): State<Arc<Admin>>,
@@ -32,8 +31,7 @@ pub(super) async fn get(
 }
 
 pub(super) fn require_enabled(server: &ServerHandle) -> Result<(), RouteError> {
-    let setting = own_setting(server.config(), "oxkeeper.changeFeed");
-    if setting.is_some_and(|value| !value.eq_ignore_ascii_case("true")) {
+    if !server.config().extensions.change_feed {
         let text = "the change feed is disabled on this server; set oxkeeper.changeFeed=true";
         return Err(RouteError::new(StatusCode::FORBIDDEN, text));
     }

@@ -8,7 +8,6 @@ use axum::http::{HeaderMap, StatusCode};
 
 use crate::admin::handle::ServerHandle;
 use crate::admin::http::route_error::RouteError;
-use crate::settings::own_setting;
 
 const HOSTS: &str = "oxkeeper.console.hosts";
 
@@ -87,10 +86,7 @@ fn is_own_name(server: &ServerHandle, name: &str) -> bool {
 }
 
 fn listed(server: &ServerHandle) -> impl Iterator<Item = &str> {
-    let list = own_setting(server.config(), HOSTS).unwrap_or_default();
-    let entries = list.split(',').map(str::trim).filter(|entry| !entry.is_empty());
-    // A name may have been copied with its port.
-    entries.map(|entry| entry.split_once(':').map_or(entry, |(name, _)| name))
+    server.config().admin.console.hosts.iter().map(String::as_str)
 }
 
 /// `name` is in lower case.

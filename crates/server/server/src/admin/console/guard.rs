@@ -8,10 +8,10 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use config::ConsoleMode;
 use serde_json::{Value, json};
 
 use super::browser;
-use super::mode::ConsoleMode;
 use crate::admin::context::Admin;
 use crate::admin::handle::ServerHandle;
 use crate::admin::http::route_error::{RouteError, complete_error};
@@ -60,7 +60,7 @@ pub(in crate::admin) async fn guard(
 
 /// In read-only mode, no handler of a method that changes anything is reached.
 fn admit(server: &ServerHandle, is_api: bool, request: &Request) -> Result<(), RouteError> {
-    let mode = ConsoleMode::of(server.config());
+    let mode = server.config().admin.console.mode;
     if mode == ConsoleMode::Off {
         let text = "the console is off; set oxkeeper.console to read-only or read-write";
         return Err(RouteError::new(StatusCode::NOT_FOUND, text).with("code", "off"));

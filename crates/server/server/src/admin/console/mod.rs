@@ -6,7 +6,6 @@
 mod assets;
 pub(super) mod browser;
 mod guard;
-mod mode;
 mod overview;
 mod sessions;
 
@@ -19,8 +18,6 @@ use axum::response::Response;
 use config::Config;
 
 pub(super) use self::guard::guard;
-pub use self::mode::ConsoleMode;
-pub(super) use self::mode::explain as explain_mode;
 pub(super) use self::overview::Overview;
 use super::authorization::access::Access;
 use super::authorization::routes::Requirement::{self, Client, SignIn};
@@ -32,7 +29,7 @@ use crate::access::Capability::Observe;
 
 /// All routes of the console, with `client_routes` among them.
 pub(super) fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin>> {
-    if mode::is_displaced(config) {
+    if config.admin.console.is_displaced {
         return Routes::default();
     }
     // Commands at the root keep their index there.

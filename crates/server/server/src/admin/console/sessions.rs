@@ -6,9 +6,9 @@ use std::sync::Arc;
 use axum::Extension;
 use axum::extract::{Query, State};
 use axum::response::Response;
+use config::ConsoleMode;
 use serde_json::json;
 
-use super::mode::ConsoleMode;
 use crate::access::Capability;
 use crate::admin::authorization::access::Access;
 use crate::admin::changes;
@@ -23,7 +23,7 @@ pub(super) async fn own(
     Extension(access): Extension<Access>,
 ) -> Response {
     let (server, config) = (&admin.server, admin.server.config());
-    let mode = ConsoleMode::of(config);
+    let mode = config.admin.console.mode;
     let users = access.ids().iter().filter(|id| matches!(id.scheme(), "digest" | "x509"));
     let identities = users.map(|id| format!("{}:{}", id.scheme(), server.rules().user_name(id)));
     let is_admitted = access.authenticate().is_ok();

@@ -1,8 +1,9 @@
 //! Opens the configured HTTP ports. Failures are logged and do not stop the server.
 
-use config::{Config, MetricsProvider};
+use config::{Config, HttpProtocol, InvalidPort, MetricsPort};
 use jmx_exporter::Agent;
 use net::{ListenError, Listener};
+use thiserror::Error;
 use tls::{ClientAuth, Family, Settings};
 use tracing::{error, info, warn};
 
@@ -12,6 +13,19 @@ use super::transport::{HttpsKeys, Transport};
 pub(super) struct Port {
     pub(super) listener: Listener,
     pub(super) transport: Transport,
+}
+
+/// Why an HTTP port stays closed.
+#[derive(Debug, Error)]
+enum OpenError {
+    #[error(transparent)]
+    Number(#[from] InvalidPort),
+    #[error(transparent)]
+    Tls(#[from] tls::Error),
+    #[error("port {port} is taken by {}", .owner.as_deref().unwrap_or("another process"))]
+    Taken { port: u16, owner: Option<String> },
+    #[error(transparent)]
+    Listen(ListenError),
 }
 
 /// Opens the admin port.
@@ -31,7 +45,8 @@ pub(super) fn admin(config: &Config) -> Option<Port> {
         }
     };
     let (address, port, url) = (&admin.address, admin.port, &admin.command_url);
-    match listen(address, &port.to_string()) {
+    let number = u16::try_from(port).map_err(|_| OpenError::Number(InvalidPort(port.to_string())));
+    match number.and_then(|number| listen(address, number)) {
         Ok(listener) => {
             let port = listener.address.port();
             info!("Started AdminServer on address {address}, port {port} and command URL {url}");
@@ -54,7 +69,7 @@ fn admin_transport(config: &Config) -> Result<Transport, tls::Error> {
     if !admin.has_https() {
         return Ok(Transport::Plain);
     }
-    let mut settings = Settings::read_for_admin(|name| config.properties.value(name))?;
+    let mut settings = Settings::read_for_admin(|name| config.tls_setting(name))?;
     settings.client_auth = if admin.need_client_auth { ClientAuth::Need } else { ClientAuth::None };
     let secure = HttpsKeys::load("admin", settings)?;
     Ok(if admin.force_https { Transport::Secure(secure) } else { Transport::Either(secure) })
@@ -62,40 +77,29 @@ fn admin_transport(config: &Config) -> Result<Transport, tls::Error> {
 
 /// Opens the ports of `PrometheusMetricsProvider`: HTTP, HTTPS, both, or one unified port.
 pub(super) fn metrics(config: &Config) -> Vec<Port> {
-    if config.metrics.provider != MetricsProvider::Prometheus {
-        return Vec::new();
-    }
-    let https = config.metrics.port("httpsPort");
-    // With no port configured, Java 3.9 uses this one and 3.10 does not start.
-    let default = if https.is_none() { Some("7000") } else { None };
-    let http = config.metrics.port("httpPort").or(default);
-    let is_one = http == https && http != Some("0");
-    let secure = https.map(|port| {
-        let transport = metrics_transport(config);
-        (
-            port,
-            "httpsPort",
-            transport.map(if is_one { Transport::Either } else { Transport::Secure }),
-        )
-    });
-    let plain = http.filter(|_| !is_one).map(|port| (port, "httpPort", Ok(Transport::Plain)));
-    let host = config.metrics.settings.get("httpHost").map_or("0.0.0.0", |host| host.trim());
-    let ports = plain.into_iter().chain(secure);
-    ports.filter_map(|(port, name, transport)| metrics_port(host, port, name, transport)).collect()
+    let transport = |port: &MetricsPort| match port.protocol {
+        HttpProtocol::Plain => Ok(Transport::Plain),
+        HttpProtocol::Secure => metrics_keys(config).map(Transport::Secure),
+        HttpProtocol::Either => metrics_keys(config).map(Transport::Either),
+    };
+    let prometheus = &config.prometheus;
+    let transports: Vec<_> = prometheus.ports.iter().map(transport).collect();
+    let ports = prometheus.ports.iter().zip(transports);
+    ports.filter_map(|(port, transport)| metrics_port(&prometheus.host, port, transport)).collect()
 }
 
-fn metrics_transport(config: &Config) -> Result<HttpsKeys, tls::Error> {
+fn metrics_keys(config: &Config) -> Result<HttpsKeys, tls::Error> {
     HttpsKeys::load("metrics", Settings::read(Family::Metrics, |name| config.tls_setting(name))?)
 }
 
 fn metrics_port(
     host: &str,
-    port: &str,
-    name: &str,
+    port: &MetricsPort,
     transport: Result<Transport, tls::Error>,
 ) -> Option<Port> {
-    let transport = transport.map_err(|error| error.to_string());
-    match transport.and_then(|transport| Ok(Port { listener: listen(host, port)?, transport })) {
+    let name = if port.protocol == HttpProtocol::Plain { "httpPort" } else { "httpsPort" };
+    let open = |transport| Ok(Port { listener: listen(host, port.number.clone()?)?, transport });
+    match transport.map_err(OpenError::Tls).and_then(open) {
         Ok(opened) => {
             let (port, kind) = (opened.listener.address.port(), opened.transport.name());
             info!("Starting /metrics {kind} endpoint at host: {host}, port: {port}");
@@ -113,7 +117,7 @@ fn metrics_port(
 
 /// Opens the port that `-javaagent` names.
 pub(super) fn jmx_exporter(Agent { host, port, .. }: &Agent) -> Option<Port> {
-    let listener = listen(host, &port.to_string()).inspect_err(|error| {
+    let listener = listen(host, *port).inspect_err(|error| {
         error!("The port of the JMX exporter stays closed: {error}. Correct -javaagent");
     });
     let listener = listener.ok()?;
@@ -121,13 +125,10 @@ pub(super) fn jmx_exporter(Agent { host, port, .. }: &Agent) -> Option<Port> {
     Some(Port { listener, transport: Transport::Plain })
 }
 
-fn listen(host: &str, port: &str) -> Result<Listener, String> {
-    let port = port.parse::<u16>().map_err(|_| format!("{port} is not a valid port"))?;
+fn listen(host: &str, port: u16) -> Result<Listener, OpenError> {
     net::listen(Some(host), port, None).map_err(|error| match error {
         // The error's own text advises on clientPort, which does not apply here.
-        ListenError::Taken { port, owner } => {
-            format!("port {port} is taken by {}", owner.as_deref().unwrap_or("another process"))
-        }
-        error => error.to_string(),
+        ListenError::Taken { port, owner } => OpenError::Taken { port, owner },
+        error => OpenError::Listen(error),
     })
 }

@@ -98,7 +98,7 @@ fn ensemble(server: &ServerHandle, name: &str) -> Attributes {
         ("DigestEnabled", config.tree.digest.into()),
         ("InitLimit", ensemble.init_limit_ticks.into()),
         ("Name", name.to_owned().into()),
-        ("ObserverElectionDelayMS", server_bean::setting(config, "observer.election.DelayMs", 200)),
+        ("ObserverElectionDelayMS", config.jmx.observer_election_delay_ms.into()),
         ("PortUnification", ensemble.tls.port_unification.into()),
         ("QuorumSize", (server.status().members().voters().count() as u64).into()),
         ("SslQuorum", ensemble.tls.enabled.into()),

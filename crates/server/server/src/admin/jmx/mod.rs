@@ -35,7 +35,7 @@ impl Exporter {
                 warn!("The Java agent {jar} has no effect: there is no JVM");
                 return None;
             };
-            let exporter = agent.and_then(Exporter::load);
+            let exporter = agent.and_then(|agent| Exporter::load(agent, config));
             exporter
                 .inspect_err(|why| error!("The port of the JMX exporter stays closed: {why}"))
                 .ok()
@@ -43,7 +43,7 @@ impl Exporter {
         config.properties.agents().iter().filter_map(load).map(Arc::new).collect()
     }
 
-    fn load(agent: Agent) -> Result<Self, jmx_exporter::Error> {
+    fn load(agent: Agent, config: &Config) -> Result<Self, jmx_exporter::Error> {
         let rules = Mutex::new((modified(&agent), read_rules(&agent)?));
         let naming = agent.naming();
         info!(
@@ -53,7 +53,7 @@ impl Exporter {
              These attributes only repeat their settings: {}",
             agent.rule_file.display(),
             if naming == Naming::Version1 { "1" } else { "0" },
-            server_bean::WITHOUT_EFFECT.map(|(attribute, ..)| attribute).join(", "),
+            server_bean::without_effect(config).map(|(attribute, ..)| attribute).join(", "),
         );
         Ok(Exporter { agent, naming, rules })
     }

@@ -12,18 +12,15 @@ use super::beans::{Attributes, start_time};
 use crate::admin::handle::ServerHandle;
 use crate::admin::members::view::MemberView;
 
-/// Attributes for parts that this server does not have: the property of each, and Java's default.
-pub(super) const WITHOUT_EFFECT: [(&str, &str, i64); 5] = [
-    ("CommitProcMaxCommitBatchSize", "commitProcessor.maxCommitBatchSize", 1),
-    ("CommitProcMaxReadBatchSize", "commitProcessor.maxReadBatchSize", -1),
-    ("MaxConcurrentDiffSyncs", "leader.maxConcurrentDiffSyncs", 100),
-    ("MaxConcurrentSnapSyncs", "leader.maxConcurrentSnapSyncs", 10),
-    ("ObserverMasterPacketSizeLimit", "observerMaster.sizeLimit", 32 << 20),
-];
-
-pub(super) fn setting(config: &Config, key: &str, default: i64) -> Value {
-    let value = config.properties.value(&format!("zookeeper.{key}"));
-    value.and_then(config::decode_long).unwrap_or(default).into()
+/// Attributes for parts that this server does not have, with the settings that they repeat.
+pub(super) fn without_effect(config: &Config) -> [(&'static str, i64); 5] {
+    [
+        ("CommitProcMaxCommitBatchSize", config.jmx.commit_batch_max),
+        ("CommitProcMaxReadBatchSize", config.jmx.read_batch_max),
+        ("MaxConcurrentDiffSyncs", config.jmx.diff_syncs_max),
+        ("MaxConcurrentSnapSyncs", config.jmx.snap_syncs_max),
+        ("ObserverMasterPacketSizeLimit", config.jmx.observer_master_max_bytes),
+    ]
 }
 
 /// What the server's bean and that of its replica both have.
@@ -46,8 +43,8 @@ pub(super) fn attributes(server: &ServerHandle, view: Option<&MemberView>) -> At
         Some(ServerState::Leading) => 4,
         _ => 2,
     };
-    let unused = WITHOUT_EFFECT.iter().take(unused);
-    all.extend(unused.map(|(name, key, default)| (*name, setting(config, key, *default))));
+    let unused = without_effect(config).into_iter().take(unused);
+    all.extend(unused.map(|(name, value)| (name, value.into())));
     all.extend(view.into_iter().flat_map(|view| of_role(server, view)));
     all
 }

@@ -248,9 +248,7 @@ fn ask(
 /// from the moment that servers connect with TLS, and may accept nothing else.
 fn by_protocol(server: &ServerHandle, port: Option<u16>) -> (Option<u16>, Option<u16>) {
     let config = server.config();
-    let prefers_tls = config.properties.value(tls::folder::PROPERTY).is_some()
-        && config.ensemble.tls.enabled
-        && config.properties.is_true("zookeeper.client.portUnification");
+    let prefers_tls = config.listeners.is_unified_with_tls_dir && config.ensemble.tls.enabled;
     if config.listeners.is_client_port_secure || prefers_tls { (None, port) } else { (port, None) }
 }
 

@@ -16,7 +16,7 @@ impl MemberTls {
         if let Some(loaded) = self.0.get() {
             return Ok(loaded.clone());
         }
-        let settings = Settings::read(Family::Clients, |name| config.properties.value(name));
+        let settings = Settings::read(Family::Clients, |name| config.tls_setting(name));
         let loaded = settings.and_then(|settings| tls::client_config(&settings));
         let loaded = loaded.map_err(|error| error.to_string())?;
         Ok(self.0.get_or_init(|| loaded).clone())

@@ -18,9 +18,7 @@ pub(in crate::admin) async fn get(
     Extension(access): Extension<Access>,
 ) -> Response {
     let server = admin.server.clone();
-    let settings = &server.config().metrics.settings;
-    let with_process =
-        settings.get("exportJvmInfo").is_none_or(|value| value.trim().eq_ignore_ascii_case("true"));
+    let with_process = server.config().prometheus.with_process;
     let page = move || {
         prometheus::page(gauges::all(&server), with_process) + &server.metrics().latencies.page()
     };

@@ -9,9 +9,8 @@ use credentials::{Authenticator, Identity, Tickets};
 use sasl::{Credentials, KerberosLogin, LoginConfig, LoginError, RuleError, Users};
 use thiserror::Error;
 
-use crate::settings::JAAS_FILE;
-
-pub(super) const RULES: &str = "zookeeper.security.auth_to_local";
+pub(super) const JAAS_FILE: &str = "java.security.auth.login.config";
+const RULES: &str = "zookeeper.security.auth_to_local";
 
 /// Why SASL cannot be set up as configured.
 #[derive(Debug, Error)]
@@ -114,7 +113,7 @@ impl<'a> Jaas<'a> {
 
     /// FIPS mode must not silently allow DIGEST-MD5.
     fn forbid_passwords_in_fips_mode(&self) -> Result<(), SaslError> {
-        match self.config.properties.is_true("zookeeper.fips-mode") {
+        match self.config.auth.sasl.fips_mode {
             true => Err(SaslError::Fips),
             false => Ok(()),
         }

@@ -9,9 +9,8 @@ use proto::{ErrorCode, Id};
 use sasl::{AuthToLocal, Service};
 use tracing::{info, warn};
 
-use super::jaas::{Jaas, RULES, SaslError};
-use super::user_reload::{ReloadedUsers, SUPER_PASSWORD};
-use crate::settings::{JAAS_FILE, JAAS_SECTION};
+use super::jaas::{JAAS_FILE, Jaas, SaslError};
+use super::user_reload::ReloadedUsers;
 
 /// How clients authenticate with SASL, and what happens when they fail.
 #[derive(Debug)]
@@ -74,26 +73,26 @@ impl ClientSasl {
 }
 
 fn names(config: &Config, krb5: &Krb5Conf) -> Result<AuthToLocal, SaslError> {
-    let value = |name| config.properties.value(name);
-    let is_true = |name| value(name) == Some("true");
-    if krb5.default_realm.is_none() && is_true("zookeeper.requireKerberosConfig") {
+    let settings = &config.auth.sasl;
+    if krb5.default_realm.is_none() && settings.require_kerberos_config {
         return Err(SaslError::NoRealm);
     }
-    let mut names = AuthToLocal::new(value(RULES).unwrap_or("DEFAULT"), krb5.realm())?;
-    names.without_host = is_true("zookeeper.kerberos.removeHostFromPrincipal");
-    names.without_realm = is_true("zookeeper.kerberos.removeRealmFromPrincipal");
+    let mut names = AuthToLocal::new(&settings.auth_to_local, krb5.realm())?;
+    names.without_host = settings.remove_host;
+    names.without_realm = settings.remove_realm;
     Ok(names)
 }
 
 fn authenticator_and_names(
     config: &Config,
 ) -> Result<Option<(Authenticator, Option<ReloadedUsers>, AuthToLocal)>, SaslError> {
-    let properties = &config.properties;
-    let asked = properties.value(JAAS_SECTION);
-    let section = asked.unwrap_or("Server");
+    let settings = &config.auth.sasl;
+    let section = settings.section();
     let Some(jaas) = Jaas::read(config)? else {
-        let missing = asked.map(|section| SaslError::NoFile(format!("{JAAS_SECTION}={section}")));
-        return missing.map_or(Ok(None), Err);
+        if settings.named_section.is_some() {
+            return Err(SaslError::NoFile(format!("zookeeper.sasl.serverconfig={section}")));
+        }
+        return Ok(None);
     };
     let path = jaas.path.display();
     if !jaas.has(section) {
@@ -105,11 +104,11 @@ fn authenticator_and_names(
     match &mut authenticator {
         Authenticator::Tickets(_) => info!("Client SASL enabled: Kerberos, JAAS section {section}"),
         Authenticator::Passwords(users) => {
-            if let Some(password) = properties.value(SUPER_PASSWORD) {
+            if let Some(password) = &settings.super_password {
                 Arc::make_mut(users).change_password("super", password);
             }
             info!("Client SASL enabled: DIGEST-MD5, {} users in {path}", users.count());
-            reloaded = ReloadedUsers::follow(&jaas.path, section, properties);
+            reloaded = ReloadedUsers::follow(&jaas.path, section, &config.properties);
         }
     }
     Ok(Some((authenticator, reloaded, names(config, &jaas.krb5)?)))

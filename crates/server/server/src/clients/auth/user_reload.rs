@@ -3,12 +3,10 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use config::{SystemProperties, login_config};
-use sasl::{KerberosLogin, Users};
+use config::{JaasUsersError, SystemProperties, jaas_users};
+use sasl::Users;
 use tls::Reloadable;
 use tracing::{error, info, warn};
-
-pub(super) const SUPER_PASSWORD: &str = "zookeeper.SASLAuthenticationProvider.superPassword";
 
 /// The `user_*` entries of one section.
 #[derive(Debug)]
@@ -25,9 +23,10 @@ impl ReloadedUsers {
             return None;
         }
         let (section, properties) = (section.to_owned(), properties.clone());
-        let users = Reloadable::new(vec![path.to_owned()], move || load(&properties, &section));
+        let users =
+            Reloadable::new(vec![path.to_owned()], move || jaas_users(&properties, &section));
         let report =
-            |why: &String| error!("The JAAS users are not reloaded until a restart: {why}");
+            |why: &JaasUsersError| error!("The JAAS users are not reloaded until a restart: {why}");
         users.inspect_err(report).ok().map(ReloadedUsers)
     }
 
@@ -50,22 +49,6 @@ impl ReloadedUsers {
             ),
         }
     }
-}
-
-/// A file that is cut off has a syntax error or lacks the section, so it never removes a user.
-fn load(properties: &SystemProperties, section: &str) -> Result<Users, String> {
-    let read = login_config(properties).map_err(|error| error.to_string())?;
-    let (path, sections) = read.ok_or("no JAAS file is named")?;
-    let path = path.display();
-    if KerberosLogin::of_section(&sections, section).is_some() {
-        return Err(format!("{path}: section {section} now uses Kerberos, which needs a restart"));
-    }
-    let mut users =
-        Users::of_section(&sections, section).map_err(|why| format!("{path}: {why}"))?;
-    if let Some(password) = properties.value(SUPER_PASSWORD) {
-        users.change_password("super", password);
-    }
-    Ok(users)
 }
 
 #[cfg(test)]

@@ -37,18 +37,13 @@ impl ClientTls {
         if !config.has_client_tls() {
             return Ok(None);
         }
-        let value = |name: &str| config.properties.value(name);
-        let settings = Settings::read(Family::Clients, value)?;
-        let limit = value("zookeeper.netty.server.outstandingHandshake.limit");
-        let limit = limit.and_then(|limit| limit.trim().parse().ok());
+        let settings = Settings::read(Family::Clients, |name| config.tls_setting(name))?;
         Ok(Some(ClientTls {
             keys: Arc::new(ServerKeys::reloadable(settings.clone())?),
             settings,
             handshakes: AtomicI64::new(0),
-            handshakes_max: limit.filter(|limit| *limit > 0),
-            drops_early: config
-                .properties
-                .is_true("zookeeper.netty.server.earlyDropSecureConnectionHandshakes"),
+            handshakes_max: config.listeners.tls_handshakes_max,
+            drops_early: config.listeners.drop_tls_handshakes_early,
         }))
     }
 
@@ -82,9 +77,4 @@ impl ClientTls {
 /// The protocol of `clientPort`.
 pub(crate) fn plain_listener_kind(config: &Config) -> ListenerKind {
     if config.has_unified_client_port() { ListenerKind::Either } else { ListenerKind::Plain }
-}
-
-/// Whether `client.certReload` is set.
-pub(crate) fn is_watched(config: &Config) -> bool {
-    config.properties.is_true("zookeeper.client.certReload")
 }
