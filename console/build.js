@@ -7,7 +7,7 @@ import { build } from "esbuild";
 
 const MAX_COMPRESSED_BYTES = 300_000;
 const here = dirname(fileURLToPath(import.meta.url));
-const assets = join(here, "../crates/server/server/assets/console");
+const assets = join(here, "../crates/server/admin/assets/console");
 
 /** The licence of each package that has code in the bundle, in the form of the distribution's notices. */
 function licences(inputs) {

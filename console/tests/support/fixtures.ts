@@ -4,7 +4,7 @@ import { Cluster, type ClusterOptions } from "./cluster";
 
 export { expect };
 
-const ASSETS = new URL("../../../crates/server/server/assets/console/", import.meta.url);
+const ASSETS = new URL("../../../crates/server/admin/assets/console/", import.meta.url);
 
 /** Chromium logs every failed request of the API, also one that the console expects and explains. */
 function isFailedApiRequest(text: string, url: string): boolean {

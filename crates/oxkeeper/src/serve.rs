@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 use std::{io, thread};
 
+use admin::AdminServer;
 use command_line::Output;
 use config::environment::{self, Variables};
 use config::{
@@ -231,19 +232,19 @@ fn start(
         // The receiver is gone during shutdown.
         let _ = report.send(failure);
     };
-    let server = Server::start_with_api(config, version(), console_api::routes(), on_failure)
-        .map_err(|error| {
-            if is_audited {
-                server::audit_failed_start();
-            }
-            let code = error.exit_code();
-            let line = match code {
-                Code::DatadirNotAccessible => Some("Unable to access datadir, exiting abnormally"),
-                Code::InvalidInvocation => Some("Invalid config, exiting abnormally"),
-                _ => None,
-            };
-            fail(&error, line, code)
-        })?;
+    let start_admin = |server: &_| AdminServer::start_with_api(server, console_api::routes());
+    let server = Server::start(config, version(), start_admin, on_failure).map_err(|error| {
+        if is_audited {
+            server::audit_failed_start();
+        }
+        let code = error.exit_code();
+        let line = match code {
+            Code::DatadirNotAccessible => Some("Unable to access datadir, exiting abnormally"),
+            Code::InvalidInvocation => Some("Invalid config, exiting abnormally"),
+            _ => None,
+        };
+        fail(&error, line, code)
+    })?;
     banner.print(&server);
     Ok(server)
 }

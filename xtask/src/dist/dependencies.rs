@@ -10,7 +10,7 @@ use serde::Deserialize;
 use crate::process::{plain_cargo, stdout_of};
 
 /// The notices of the libraries in the console's assets, which `console/build.js` writes.
-const CONSOLE_NOTICES: &str = "crates/server/server/assets/console/LICENSES.txt";
+const CONSOLE_NOTICES: &str = "crates/server/admin/assets/console/LICENSES.txt";
 
 #[derive(Debug, Deserialize)]
 struct Metadata {

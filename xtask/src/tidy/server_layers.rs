@@ -2,8 +2,24 @@
 
 /// Lowest first. A module may import itself and those before it.
 const LAYERS: &[&str] = &[
-    "clock", "failure", "system", "settings", "status", "observe", "access", "shared", "limits",
-    "pipeline", "clients", "ensemble", "admin", "start", "recover", "lib",
+    "clock",
+    "failure",
+    "system",
+    "settings",
+    "status",
+    "observe",
+    "access",
+    "memory",
+    "shared",
+    "limits",
+    "pipeline",
+    "clients",
+    "ensemble",
+    "control",
+    "four_letter",
+    "start",
+    "recover",
+    "lib",
 ];
 
 /// Violations in one source file of the workspace.
@@ -32,9 +48,9 @@ mod tests {
     #[test]
     fn imports_go_down_only() {
         let file = "crates/server/server/src/pipeline/core.rs";
-        let breaches = check(file, "use crate::shared::Shared;\nuse crate::admin::Version;");
-        assert_eq!(breaches, [format!("{file}: must not import crate::admin")]);
+        let breaches = check(file, "use crate::shared::Shared;\nuse crate::control::Version;");
+        assert_eq!(breaches, [format!("{file}: must not import crate::control")]);
         assert_eq!(check("crates/server/server/src/misc.rs", "").len(), 1);
-        assert!(check("crates/core/zab/src/lib.rs", "use crate::admin;").is_empty());
+        assert!(check("crates/core/zab/src/lib.rs", "use crate::control;").is_empty());
     }
 }

@@ -109,7 +109,8 @@ impl Backend {
             // The receiver is gone during shutdown.
             let _ = report.send(Some(failure.to_string()));
         };
-        let server = Server::start(self.config.clone(), version(), on_failure);
+        let server =
+            Server::start(self.config.clone(), version(), admin::AdminServer::start, on_failure);
         self.server = Some(server.map_err(io::Error::other)?);
         Ok(())
     }

@@ -98,12 +98,12 @@ pub fn check(site: &Site, login: Login, place: Place, rights: Rights) -> Vec<Str
     faults
 }
 
-pub fn routes() -> server::Routes<impl Sized> {
+pub fn routes() -> admin::Routes<impl Sized> {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("zoo.cfg");
     std::fs::write(&file, "dataDir=data\nclientPort=2181\n").unwrap();
     let config = Config::from_file(&file, &SystemProperties::new(None, None, [])).unwrap();
-    server::admin_routes(&config, console_api::routes())
+    admin::admin_routes(&config, console_api::routes())
 }
 
 #[test]

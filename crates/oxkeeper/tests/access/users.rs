@@ -342,7 +342,7 @@ fn each_route_needs_its_own_capability() {
     }
     as_super(&[ENABLE]);
     for declared in super::admin_port::routes().declarations() {
-        let server::Requirement::Capability(needed, _) = declared.requirement else { continue };
+        let admin::Requirement::Capability(needed, _) = declared.requirement else { continue };
         for name in capabilities {
             let (address, login) = (Place::Remote.address(8080), format!("digest {name}:pw"));
             let headers = [("Authorization", &*login)];

@@ -1,5 +1,6 @@
 //! `PUT /api/acl`
 
+use admin::json_response;
 use axum::body::Bytes;
 use axum::extract::Query;
 use axum::http::StatusCode;
@@ -7,7 +8,6 @@ use client::{AclList, ErrorCode, PageCursor, perms};
 use history::{Reservation, acl_bytes};
 use serde::Deserialize;
 use serde_json::json;
-use server::json_response;
 
 use crate::error::{Error, Result};
 use crate::jobs::to_completion;

@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
+use admin::json_response;
 use axum::extract::Query;
 use axum::http::StatusCode;
 use client::{ErrorCode, PageCursor, Zxid};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use server::json_response;
 
 use crate::error::{Error, Result};
 use crate::memory::{names_bytes, requests_bytes};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use admin::{Access, json_response};
 use admin_types::query::{Query, ROWS_MAX};
 use axum::Extension;
 use axum::extract::{self, State};
-use server::{Access, json_response};
 use tenancy_client::load;
 
 use crate::Api;

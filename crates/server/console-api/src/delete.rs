@@ -1,11 +1,11 @@
 //! `DELETE /api/node`
 
+use admin::json_response;
 use axum::extract::Query;
 use client::{ErrorCode, PageCursor};
 use history::Reservation;
 use serde::Deserialize;
 use serde_json::json;
-use server::json_response;
 use subtree::Deletion;
 
 use crate::error::{Error, Result};

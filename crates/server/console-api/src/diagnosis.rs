@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
+use admin::{Access, json_response};
 use axum::Extension;
 use axum::extract::State;
 use config::Source;
 use diagnosis::evidence::{Evidence, Request, Scope};
 use diagnosis::{Diagnosis, Report, Target};
 use serde_json::{Value, json};
-use server::{Access, json_response};
 use tokio::sync::Mutex;
 
 use crate::Api;

@@ -2,11 +2,11 @@
 
 use std::fmt::Display;
 
+use admin::RouteError;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use client::ErrorCode;
 use serde_json::Value;
-use server::RouteError;
 
 pub(crate) type Result<T = Response, E = Error> = std::result::Result<T, E>;
 

@@ -5,10 +5,10 @@
 
 use std::sync::Arc;
 
+use admin::counted;
 use axum::body::Bytes;
 use client::{AclList, Data, ErrorCode, PageCursor, Pending, Stat};
 use history::{Reservation, acl_bytes};
-use server::counted;
 use subtree::traversal::{Level, Reader, Received, Traversal};
 use subtree::{Kind, Record};
 

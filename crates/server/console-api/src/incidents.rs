@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use admin::{Access, json_response};
 use admin_types::query::{Query, ROWS_MAX, Topic};
 use admin_types::slow::parse_threshold_ms;
 use axum::Extension;
@@ -9,7 +10,6 @@ use axum::body::{Body, to_bytes};
 use axum::extract::{self, State};
 use serde::Deserialize;
 use serde_json::Value;
-use server::{Access, json_response};
 use tenancy_client::incidents;
 
 use crate::Api;

@@ -2,8 +2,8 @@
 
 use std::thread;
 
+use admin::{Access, Slot, Slots};
 use axum::http::StatusCode;
-use server::{Access, Slot, Slots};
 use tokio::sync::oneshot;
 
 use crate::error::{Error, Result};

@@ -31,11 +31,11 @@ mod users;
 
 use std::sync::Arc;
 
+use admin::Capability::{Administer, Observe, Operate, Restore};
+use admin::Requirement::{Capability, Client};
+use admin::Routes;
 use axum::extract::DefaultBodyLimit;
 use axum::middleware::from_fn;
-use server::Capability::{Administer, Observe, Operate, Restore};
-use server::Requirement::{Capability, Client};
-use server::Routes;
 
 /// The limit of a body: an import, or a node's data in Base64.
 const BODY_MAX_BYTES: usize = 32 << 20;

@@ -1,9 +1,9 @@
 //! `GET` and `PUT /api/limits`, as `oxkeeper limit`.
 
+use admin::json_response;
 use admin_types::limits::parse_entry;
 use axum::body::Bytes;
 use serde_json::json;
-use server::json_response;
 use tenancy_client::limits as store;
 
 use crate::error::{Error, Result};

@@ -6,6 +6,7 @@
 use std::io::{self, Write};
 use std::time::Duration;
 
+use admin::{Access, counted};
 use axum::body::{Body, BodyDataStream, Bytes, HttpBody};
 use axum::extract::Request;
 use axum::http::StatusCode;
@@ -13,7 +14,6 @@ use axum::middleware::Next;
 use futures_util::{StreamExt, future};
 use history::{Account, Reservation};
 use serde_json::Value;
-use server::{Access, counted};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::BODY_MAX_BYTES;

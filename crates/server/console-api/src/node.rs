@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use admin::json_response;
 use axum::body::Bytes;
 use axum::extract::Query;
 use axum::http::header::CONTENT_TYPE;
@@ -10,7 +11,6 @@ use client::{AclList, Client, CreateMode, ErrorCode, NewNode, SessionId, Stat};
 use recipes::Parents;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use server::json_response;
 use subtree::Kind;
 
 use crate::error::{Error, Result};

@@ -1,11 +1,11 @@
 //! `GET /api/recipes`: looks for locks and services at the parents of ephemerals, and then walks the
 //! tree for those without an ephemeral.
 
+use admin::json_response;
 use axum::extract::Query;
 use client::Zxid;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use server::json_response;
 use subtree::path::{join, name, parent};
 
 use crate::error::Result;

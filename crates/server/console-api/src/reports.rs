@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use admin::{Access, MemberPort};
 use admin_types::query::Query;
 use admin_types::report::Report;
 use client::Server;
 use futures_util::future::join_all;
-use server::{Access, MemberPort};
 use tenancy_client::load::{self, Answer, LoadError};
 use tokio::time::timeout;
 

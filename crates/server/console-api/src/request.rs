@@ -4,6 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin::{Access, Slot};
 use axum::extract::{FromRequestParts, Request};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
@@ -14,7 +15,6 @@ use client::Client;
 use history::{Account, Reservation};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use server::{Access, Slot};
 use tokio::time::timeout;
 
 use crate::Api;

@@ -1,10 +1,10 @@
 //! `GET /api/search`
 
+use admin::json_response;
 use axum::extract::Query;
 use client::Data;
 use serde::Deserialize;
 use serde_json::json;
-use server::json_response;
 
 use crate::error::{Error, Result};
 use crate::request::{Caller, NodePath, limit};

@@ -4,9 +4,9 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
+use admin::{Access, MemberPort};
 use axum::http::StatusCode;
 use client::{Client, Options, Session, State};
-use server::{Access, MemberPort};
 use tokio::time::{sleep, timeout};
 
 use crate::error::{Error, Result};

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use admin::json_response;
 use axum::body::{Body, Bytes};
 use axum::extract::Query;
 use axum::http::StatusCode;
@@ -13,7 +14,6 @@ use futures_util::{StreamExt, stream};
 use history::Reservation;
 use recipes::Parents;
 use serde::Deserialize;
-use server::json_response;
 use subtree::{Import, Imported, Record};
 use tokio::task::yield_now;
 

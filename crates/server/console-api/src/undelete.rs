@@ -1,9 +1,9 @@
 //! `POST /api/undelete`
 
+use admin::{Action, json_response};
 use axum::extract::Query;
 use backup::Undelete;
 use serde::Deserialize;
-use server::{Action, json_response};
 
 use crate::error::Result;
 use crate::jobs::on_thread;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin::{Access, MemberPort, json_response};
 use axum::Extension;
 use axum::body::Bytes;
 use axum::extract::{Query, State};
@@ -15,7 +16,6 @@ use rbac_client::store::{self, Stored};
 use rbac_client::{Edit, Plan};
 use serde::Deserialize;
 use serde_json::json;
-use server::{Access, MemberPort, json_response};
 use tokio::time::timeout;
 
 use crate::Api;

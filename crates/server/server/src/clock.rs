@@ -40,7 +40,7 @@ impl Clock {
 }
 
 /// Milliseconds since 1970.
-pub(crate) fn wall_ms() -> i64 {
+pub fn wall_ms() -> i64 {
     // A clock set before 1970 reads as zero.
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64)
 }

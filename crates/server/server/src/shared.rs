@@ -10,9 +10,9 @@ use tree::{DataTree, Watches};
 
 use crate::access::{AccessLog, PasswordChecks, PasswordThrottle, Policy};
 use crate::clock::Clock;
+use crate::memory::MemoryUsage;
 use crate::observe::disk::DiskStatus;
 use crate::observe::events::Events;
-use crate::observe::memory::MemoryUsage;
 use crate::observe::metrics::Metrics;
 use crate::observe::slow_requests::SlowRequests;
 use crate::observe::snapshot_status::SnapshotStatus;
@@ -97,5 +97,11 @@ impl Shared {
 
     pub(crate) fn watches(&self) -> MutexGuard<'_, Watches> {
         self.watches.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl AsRef<MemoryUsage> for Shared {
+    fn as_ref(&self) -> &MemoryUsage {
+        &self.memory
     }
 }

@@ -15,7 +15,7 @@ const WAIT_REASON_MAX_AGE: Duration = Duration::from_secs(90);
 /// Whether clients are served.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub(crate) enum State {
+pub enum State {
     /// Data is being loaded.
     Starting,
     Serving,
@@ -24,10 +24,35 @@ pub(crate) enum State {
     Stopping,
 }
 
-/// Readable from any thread without asking the core.
-pub(crate) struct Status {
+/// The role in which the server serves, or has served last.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
+pub enum Mode {
+    /// Also a member before its first role.
+    Standalone,
+    Leader,
+    Follower,
+    Observer,
+    ReadOnly,
+}
+
+impl Mode {
+    /// The name in Java's `srvr`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Mode::Standalone => "standalone",
+            Mode::Leader => "leader",
+            Mode::Follower => "follower",
+            Mode::Observer => "observer",
+            Mode::ReadOnly => "read-only",
+        }
+    }
+}
+
+/// The server's state, role and members. Any thread can read them without asking the core.
+pub struct Status {
     state: AtomicU8,
-    /// See [`Status::mode`].
+    /// A [`Mode`].
     role: AtomicU8,
     /// `zookeeper.leaderServes`.
     leader_serves: bool,
@@ -47,7 +72,7 @@ impl Status {
     pub(crate) fn new(config: &Config) -> Self {
         Status {
             state: AtomicU8::new(State::Starting as u8),
-            role: AtomicU8::new(0),
+            role: AtomicU8::new(Mode::Standalone as u8),
             leader_serves: config.ensemble.leader_serves,
             learner_master: AtomicI64::new(-1),
             leader: AtomicI64::new(-1),
@@ -58,7 +83,7 @@ impl Status {
         }
     }
 
-    pub(crate) fn wait_reason(&self) -> Option<String> {
+    pub fn wait_reason(&self) -> Option<String> {
         let reason = self.wait_reason.read().unwrap_or_else(PoisonError::into_inner).clone();
         reason.filter(|(_, at)| at.elapsed() < WAIT_REASON_MAX_AGE).map(|(text, _)| text)
     }
@@ -68,7 +93,7 @@ impl Status {
             reason.map(|text| (text, Instant::now()));
     }
 
-    pub(crate) fn state(&self) -> State {
+    pub fn state(&self) -> State {
         match self.state.load(Ordering::Acquire) {
             0 => State::Starting,
             1 if self.unwritten_views.load(Ordering::Acquire) == 0 => State::Serving,
@@ -79,7 +104,7 @@ impl Status {
 
     /// A server that has just started rewrites its configuration files before it serves, as Java does.
     pub(crate) fn begin_writing_view(&self) {
-        if self.role.load(Ordering::Relaxed) == 0 {
+        if self.mode() == Mode::Standalone {
             self.unwritten_views.fetch_add(1, Ordering::AcqRel);
         }
     }
@@ -96,41 +121,45 @@ impl Status {
         let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, change);
     }
 
-    pub(crate) fn is_serving(&self) -> bool {
+    pub fn is_serving(&self) -> bool {
         self.state() == State::Serving
     }
 
-    pub(crate) fn is_stopping(&self) -> bool {
+    pub fn is_stopping(&self) -> bool {
         self.state() == State::Stopping
     }
 
     /// Starts serving in `role`; [`ServerState::Looking`] means read-only mode.
     pub(crate) fn serve(&self, role: ServerState) {
-        let number = match role {
-            ServerState::Leading => 1,
-            ServerState::Following => 2,
-            ServerState::Observing => 3,
-            ServerState::Looking => 4,
+        let mode = match role {
+            ServerState::Leading => Mode::Leader,
+            ServerState::Following => Mode::Follower,
+            ServerState::Observing => Mode::Observer,
+            ServerState::Looking => Mode::ReadOnly,
         };
-        self.role.store(number, Ordering::Relaxed);
+        self.role.store(mode as u8, Ordering::Relaxed);
         if self.leader_serves || role != ServerState::Leading {
             self.set_state(State::Serving);
         }
     }
 
-    /// The role, as Java's `srvr` names it.
-    pub(crate) fn mode(&self) -> &'static str {
+    pub fn mode(&self) -> Mode {
         match self.role.load(Ordering::Relaxed) {
-            0 => "standalone",
-            1 => "leader",
-            2 => "follower",
-            3 => "observer",
-            _ => "read-only",
+            0 => Mode::Standalone,
+            1 => Mode::Leader,
+            2 => Mode::Follower,
+            3 => Mode::Observer,
+            _ => Mode::ReadOnly,
         }
     }
 
-    pub(crate) fn is_read_only(&self) -> bool {
-        self.mode() == "read-only"
+    /// Whether writes wait for space on the disk of the transaction log.
+    pub fn is_log_disk_full(&self) -> bool {
+        self.is_log_disk_full.load(Ordering::Relaxed)
+    }
+
+    pub fn is_read_only(&self) -> bool {
+        self.mode() == Mode::ReadOnly
     }
 
     pub(crate) fn set_learner_master(&self, server: ServerId) {
@@ -138,7 +167,7 @@ impl Status {
     }
 
     /// -1 if this server was never connected (`observer_master_id`).
-    pub(crate) fn learner_master(&self) -> i64 {
+    pub fn learner_master(&self) -> i64 {
         self.learner_master.load(Ordering::Relaxed)
     }
 
@@ -151,7 +180,7 @@ impl Status {
     }
 
     /// The committed membership.
-    pub(crate) fn members(&self) -> Arc<Membership> {
+    pub fn members(&self) -> Arc<Membership> {
         self.members.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use admin::AdminServer;
 use proto::{Acl, ErrorCode, Id, OpCode, perms};
 use server::{Server, StartError, Version};
 use tempfile::TempDir;
@@ -144,7 +145,7 @@ fn an_invalid_sasl_configuration_prevents_startup() {
         fs::write(&path, format!("dataDir={}\nclientPort=0\n", data.display())).unwrap();
         let config = config::Config::from_file(&path, &properties).unwrap();
         let version = Version { name: "3.9.5-test".into(), built: String::new() };
-        match Server::start(config, version, |_| {}) {
+        match Server::start(config, version, AdminServer::start, |_| {}) {
             Err(error @ StartError::Sasl(_)) => error.to_string(),
             Err(error) => panic!("{error}"),
             Ok(_) => panic!("it starts with {text}"),

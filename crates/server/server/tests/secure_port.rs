@@ -4,6 +4,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin::AdminServer;
 use client::{Acl, AclList, Client, ErrorCode, Id, Options, perms};
 use config::{Config, ExitCode, SystemProperties};
 use server::{Server, Version};
@@ -204,7 +205,9 @@ fn a_store_that_cannot_be_used_stops_the_start() {
     std::fs::write(&path, lines).unwrap();
     let config = Config::from_file(&path, &SystemProperties::new(None, None, [])).unwrap();
     let version = Version { name: "test".into(), built: "today".into() };
-    let Err(error) = Server::start(config, version, |_| ()) else { panic!("it started") };
+    let Err(error) = Server::start(config, version, AdminServer::start, |_| ()) else {
+        panic!("it started")
+    };
     assert_eq!(error.exit_code(), ExitCode::InvalidInvocation);
     let text = error.to_string();
     assert!(

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use admin::jmx_exporter::{Agent, Rules};
 use config::{Config, Note, SystemProperties};
-use jmx_exporter::{Agent, Rules};
 use server::Server;
 
 use super::{Finding, change, stop};

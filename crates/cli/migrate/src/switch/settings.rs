@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use admin::jmx_exporter::Agent;
 use config::keys;
-use jmx_exporter::Agent;
 
 use crate::launch::Launch;
 use crate::site::names_file;

@@ -6,11 +6,11 @@ mod writer;
 
 use std::sync::Arc;
 
+use admin::json_response;
 use axum::extract::Query;
 use recipes::Parents;
 use serde::Deserialize;
 use serde_json::json;
-use server::json_response;
 
 use self::plan::{Action, Plan};
 use self::writer::Writer;

@@ -8,7 +8,7 @@ const SUPER_USER: &str = "authenticate as the super user \
 
 /// A refusal. Its text says how to become an administrator.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-pub(crate) enum Denial {
+pub enum Denial {
     #[error("this server requires authentication by {schemes}; on the admin port, {SUPER_USER}")]
     SchemeRequired { schemes: String },
     #[error("clients of this server need a certificate; present one over HTTPS, or {SUPER_USER}")]
@@ -50,7 +50,7 @@ fn needed(capability: Capability) -> String {
 
 impl Denial {
     /// Whether the caller lacks a login that the server requires of all clients.
-    pub(crate) fn is_unauthenticated(&self) -> bool {
+    pub fn is_unauthenticated(&self) -> bool {
         matches!(self, Denial::SchemeRequired { .. } | Denial::CertificateRequired)
     }
 }

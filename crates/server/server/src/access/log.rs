@@ -29,19 +29,19 @@ const REASON_MAX_CHARS: usize = 400;
 
 /// A request that needs a capability.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Attempt<'a> {
-    pub(crate) caller: Principal<'a>,
+pub struct Attempt<'a> {
+    pub caller: Principal<'a>,
     /// On the client port.
-    pub(crate) session: Option<SessionId>,
-    pub(crate) capability: Capability,
+    pub session: Option<SessionId>,
+    pub capability: Capability,
     /// Its name in the audit log.
-    pub(crate) operation: &'static str,
-    pub(crate) znode: Option<&'static str>,
+    pub operation: &'static str,
+    pub znode: Option<&'static str>,
 }
 
 /// Writes the lines. The audit log gets every one.
 #[derive(Debug)]
-pub(crate) struct AccessLog {
+pub struct AccessLog {
     rules: Arc<Rules>,
     events: Arc<Events>,
     is_audited: bool,
@@ -62,7 +62,7 @@ impl AccessLog {
     }
 
     /// Logs a use. [`AccessLog::audit`] follows when its outcome is known.
-    pub(crate) fn granted(&self, attempt: Attempt<'_>, grant: Grant) {
+    pub fn granted(&self, attempt: Attempt<'_>, grant: Grant) {
         let (access, Attempt { caller, capability, .. }) = (&self.rules.access, attempt);
         // Reading the record needs that capability, and must not add to it.
         let is_dry_run =
@@ -84,7 +84,7 @@ impl AccessLog {
     }
 
     /// Adds a use that changes something to the timeline.
-    pub(crate) fn changed(&self, attempt: Attempt<'_>, details: Option<&str>) {
+    pub fn changed(&self, attempt: Attempt<'_>, details: Option<&str>) {
         self.events.record(
             EventType::Administration,
             Level::Info,
@@ -97,7 +97,7 @@ impl AccessLog {
         self.describe(attempt) + &details
     }
 
-    pub(crate) fn refused(&self, attempt: Attempt<'_>, reason: &dyn fmt::Display) {
+    pub fn refused(&self, attempt: Attempt<'_>, reason: &dyn fmt::Display) {
         let (access, Attempt { caller, capability, .. }) = (&self.rules.access, attempt);
         // On the client port, commands also ask for things that they can do without.
         if access.is_enabled()
@@ -115,7 +115,7 @@ impl AccessLog {
         self.audit(attempt, Outcome::Failure);
     }
 
-    pub(crate) fn audit(&self, attempt: Attempt<'_>, outcome: Outcome) {
+    pub fn audit(&self, attempt: Attempt<'_>, outcome: Outcome) {
         if !self.is_audited {
             return;
         }

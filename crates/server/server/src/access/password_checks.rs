@@ -23,11 +23,11 @@ const QUEUE_MAX: usize = 1000;
 const IDLE_CHECK: Duration = Duration::from_secs(1);
 
 /// How often a caller asks again after [`Verdict::Pending`].
-pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(20);
+pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// What a login is worth.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub enum Verdict {
     /// There is no user of this name.
     NoUser,
     Pending,

@@ -36,7 +36,7 @@ const SWEEP_INTERVAL_US: i64 = 1_000_000;
 /// Too many attempts of one address are waiting.
 #[derive(Debug, PartialEq, Eq, Error)]
 #[error("too many wrong passwords have come from this address; retry in 10 s")]
-pub(crate) struct TooManyAttempts;
+pub struct TooManyAttempts;
 
 /// The recent failures of each address, on both ports. Times are those of the monotonic clock.
 #[derive(Debug, Default)]

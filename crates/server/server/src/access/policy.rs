@@ -24,7 +24,7 @@ const OPEN_ROOT: &str = "oxkeeper.admin.openRoot";
 
 /// Why a caller has a capability.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum Grant {
+pub enum Grant {
     SuperUser,
     Role,
     RootAcl,
@@ -46,7 +46,7 @@ impl fmt::Display for Grant {
 
 /// Where a capability is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Interface {
+pub enum Interface {
     /// An admin command that Java has too, and gives to whoever has all permissions on `/`.
     JavaCommand,
     /// A route or a znode that only Oxkeeper has.

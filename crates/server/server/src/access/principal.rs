@@ -9,14 +9,14 @@ use rbac::{Capability, Table};
 
 /// A caller on either port.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Principal<'a> {
-    pub(crate) ids: &'a [Id],
-    pub(crate) address: IpAddr,
-    pub(crate) origin: Origin,
+pub struct Principal<'a> {
+    pub ids: &'a [Id],
+    pub address: IpAddr,
+    pub origin: Origin,
 }
 
 impl Principal<'_> {
-    pub(crate) fn is_super_user(&self) -> bool {
+    pub fn is_super_user(&self) -> bool {
         self.ids.iter().any(|id| id.scheme() == "super")
     }
 
@@ -29,19 +29,19 @@ impl Principal<'_> {
         self.own_ids().any(|id| table.has_capability(std::slice::from_ref(id), capability))
     }
 
-    pub(crate) fn source(&self) -> Source {
+    pub fn source(&self) -> Source {
         Source { is_proxied: self.origin == Origin::Proxy, ..self.address.into() }
     }
 }
 
 /// The identity that passes every ACL, on Java servers too.
-pub(crate) fn super_id() -> Id {
+pub fn super_id() -> Id {
     Id::new("super", "")
 }
 
 /// Where a connection comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Origin {
+pub enum Origin {
     /// The server's own machine.
     Local,
     /// Another machine, or a proxy whose `X-Forwarded-For` is trusted.
@@ -53,7 +53,7 @@ pub(crate) enum Origin {
 impl Origin {
     /// `peer` and `own` are the two ends of a socket. A loopback peer alone is not enough: the
     /// sidecar of a service mesh connects from 127.0.0.6 to the pod's address.
-    pub(crate) fn of(peer: IpAddr, own: IpAddr) -> Self {
+    pub fn of(peer: IpAddr, own: IpAddr) -> Self {
         let (peer, own) = (peer.to_canonical(), own.to_canonical());
         let is_local = peer == own || (peer.is_loopback() && own.is_loopback());
         if is_local { Origin::Local } else { Origin::Remote }
@@ -63,7 +63,7 @@ impl Origin {
 /// What slots and password attempts are counted by. Identities cost nothing to invent, and an IPv6
 /// host can use any address of its /64.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct Source {
+pub struct Source {
     pub(crate) network: IpAddr,
     /// The callers behind a proxy must not use up what the proxy's own machine may do.
     is_proxied: bool,

@@ -19,8 +19,8 @@ pub(crate) mod tls;
 pub(crate) mod watch_replay;
 
 pub(crate) use connection::four_letter::{FourLetterRequest, Word};
-pub(crate) use connection::in_process::HttpCaller;
-pub(crate) use connection::info::{ConnInfo, NO_OPERATION};
+pub use connection::in_process::HttpCaller;
+pub use connection::info::{ConnInfo, ConnStats, NO_OPERATION};
 pub(crate) use context::Clients;
 pub(crate) use io::inbox::IoMessage;
 pub(crate) use io::thread::IoThread;

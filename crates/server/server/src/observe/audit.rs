@@ -20,7 +20,7 @@ pub const AUDIT_TARGET: &str = "audit";
 
 /// The result of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Outcome {
+pub enum Outcome {
     Success,
     Failure,
     /// The operation was requested; its result is unknown.

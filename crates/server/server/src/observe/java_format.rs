@@ -27,7 +27,7 @@ pub(crate) fn average(total: i64, count: i64) -> f64 {
 }
 
 /// A wall-clock time as `Date.toString` prints it: `Mon Nov 23 00:32:32 UTC 2026`.
-pub(crate) fn date(wall_ms: i64) -> String {
+pub fn date(wall_ms: i64) -> String {
     let Ok(time) = Timestamp::from_millisecond(wall_ms) else { return wall_ms.to_string() };
     time.to_zoned(TimeZone::system()).strftime("%a %b %d %H:%M:%S %Z %Y").to_string()
 }

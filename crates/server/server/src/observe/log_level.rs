@@ -21,6 +21,7 @@ pub fn control_log_level(control: impl LogLevel + 'static) {
     let _ = CONTROL.set(Box::new(control));
 }
 
-pub(crate) fn control() -> Option<&'static dyn LogLevel> {
+/// The registered control; `None` if the process has no logger of ours.
+pub fn log_level_control() -> Option<&'static dyn LogLevel> {
     CONTROL.get().map(AsRef::as_ref)
 }

@@ -8,7 +8,6 @@ pub(crate) mod events;
 pub(crate) mod java_format;
 pub(crate) mod load;
 pub(crate) mod log_level;
-pub(crate) mod memory;
 pub(crate) mod metrics;
 pub(crate) mod notices;
 pub(crate) mod path_stats;

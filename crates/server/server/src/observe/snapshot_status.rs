@@ -26,11 +26,11 @@ struct State {
 
 /// A snapshot on the disk.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct SnapshotFile {
-    pub(crate) zxid: Zxid,
-    pub(crate) path: PathBuf,
+pub struct SnapshotFile {
+    pub zxid: Zxid,
+    pub path: PathBuf,
     /// When it was written, ms since 1970.
-    pub(crate) at_ms: i64,
+    pub at_ms: i64,
 }
 
 impl SnapshotStatus {

@@ -20,6 +20,7 @@ pub(crate) use log_thread::{LogThread, MemberLog};
 pub(crate) use messages::LogMessage;
 pub(crate) use outputs::Outputs;
 pub(crate) use purge::{PurgeThread, purge_if_full};
-pub(crate) use restore::{Restore, RestoreError};
+pub(crate) use restore::Restore;
+pub use restore::RestoreError;
 pub(crate) use sinks::{ClientSink, QuorumSink};
 pub(crate) use snapshot_thread::SnapshotThread;

@@ -27,7 +27,7 @@ const STEP_NODES: usize = 4096;
 
 /// Why the tree was not replaced.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum RestoreError {
+pub enum RestoreError {
     #[error(
         "the uploaded snapshot would change {path}, which needs an administrator; authenticate as \
          the super user"

@@ -20,15 +20,14 @@ use storage::vfs::{OsVfs, Vfs};
 pub use self::error::StartError;
 use self::pipeline::{Pipeline, PipelineBuilder};
 use self::system::{join, random_seed, spawn};
-use crate::admin::{
-    AdminServer, FourLetterThread, Routes, ServerHandle, ServerInfo, Version, sample_figures,
-};
 use crate::clients::auth::sasl_config::ClientSasl;
 use crate::clients::tls::config::ClientTls;
 use crate::clients::{ClientPorts, Clients, IoMessage, IoThread};
 use crate::clock::Clock;
+use crate::control::{ServerHandle, ServerInfo, Version, sample_figures};
 use crate::ensemble::Topology;
 use crate::failure::{Failure, FailureSink, guarded};
+use crate::four_letter::FourLetterThread;
 use crate::observe::audit;
 use crate::observe::events::{EventType, Level};
 use crate::pipeline::{CoreHandle, recovery};
@@ -36,6 +35,15 @@ use crate::settings;
 use crate::shared::Shared;
 use crate::status::State;
 use crate::system::raise_descriptors_max;
+
+/// The HTTP ports that run beside a server. The server drops them when it has stopped.
+pub trait AdminPorts: Send + Sync {
+    /// The address of the admin port, if it is open.
+    fn address(&self) -> Option<SocketAddr>;
+
+    /// The addresses of the Prometheus provider, the HTTP port first.
+    fn metrics_addresses(&self) -> &[SocketAddr];
+}
 
 /// A running server. It runs until [`Server::stop`].
 pub struct Server {
@@ -45,7 +53,7 @@ pub struct Server {
     secure_address: Option<SocketAddr>,
     pipeline: Pipeline,
     io: Vec<JoinHandle<()>>,
-    admin: AdminServer,
+    admin: Box<dyn AdminPorts>,
     handle: Arc<ServerHandle>,
     is_binding: Option<Arc<AtomicBool>>,
     _lock: DirsLock,
@@ -55,27 +63,15 @@ impl Server {
     /// Starts a server. On return, a standalone server is serving and an ensemble member is looking
     /// for a leader.
     ///
+    /// `start_admin` is called before the data is loaded, so that probes are answered meanwhile.
     /// `on_failure` is called on one of the server's threads after a fatal error.
     ///
     /// # Errors
     /// [`StartError`]; the server is not running then.
-    pub fn start(
+    pub fn start<A: AdminPorts + 'static>(
         config: Config,
         version: Version,
-        on_failure: impl Fn(Failure) + Send + Sync + 'static,
-    ) -> Result<Self, StartError> {
-        Self::start_with_api(config, version, Routes::default(), on_failure)
-    }
-
-    /// As [`Server::start`], with more routes below `/api/`. They are behind the console's guards,
-    /// and get an `Access` with each request.
-    ///
-    /// # Errors
-    /// As [`Server::start`].
-    pub fn start_with_api(
-        config: Config,
-        version: Version,
-        api: Routes,
+        start_admin: impl FnOnce(&Arc<ServerHandle>) -> A,
         on_failure: impl Fn(Failure) + Send + Sync + 'static,
     ) -> Result<Self, StartError> {
         raise_descriptors_max();
@@ -114,7 +110,7 @@ impl Server {
             Arc::new(ServerHandle::new(shared.clone(), core.clone(), clients.clone(), info));
         let four_letter = FourLetterThread::new(handle.clone());
         spawn("words", move || four_letter.run())?;
-        let admin = AdminServer::start(&handle, api);
+        let admin = Box::new(start_admin(&handle));
         let io = spawn_io(&shared, &clients, &core, polls, ports, &failures)?;
 
         let dirs = dirs.deduplicated(&*vfs);
@@ -188,12 +184,12 @@ impl Server {
 
     /// The address of the admin server; `None` if it is disabled or its port was in use.
     pub fn admin_address(&self) -> Option<SocketAddr> {
-        self.admin.address
+        self.admin.address()
     }
 
     /// The addresses of the Prometheus provider, if configured; the HTTP port first.
     pub fn metrics_addresses(&self) -> &[SocketAddr] {
-        &self.admin.metrics_addresses
+        self.admin.metrics_addresses()
     }
 
     /// Lets a follower take over if this server leads, within two seconds. To be followed by

@@ -6,9 +6,10 @@ mod here;
 
 use std::sync::OnceLock;
 
+pub use here::descriptors_max;
 pub(crate) use here::{
-    MUST_READ_UNTIL_WOULD_BLOCK, descriptors_max, host_name, memory, memory_max_bytes,
-    open_descriptors, os_name, os_version, raise_descriptors_max, usage, volume,
+    MUST_READ_UNTIL_WOULD_BLOCK, host_name, memory, memory_max_bytes, open_descriptors, os_name,
+    os_version, raise_descriptors_max, usage, volume,
 };
 
 /// The user of this process. Java asks the system, not the environment.

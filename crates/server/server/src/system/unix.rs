@@ -54,7 +54,7 @@ pub(crate) fn open_descriptors() -> i64 {
     fs::read_dir("/proc/self/fd").map_or(-1, |entries| entries.count() as i64 - 1)
 }
 
-pub(crate) fn descriptors_max() -> i64 {
+pub fn descriptors_max() -> i64 {
     getrlimit(Resource::Nofile).current.map_or(-1, |max| max.min(i64::MAX as u64) as i64)
 }
 

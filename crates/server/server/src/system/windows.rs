@@ -40,7 +40,7 @@ pub(crate) fn open_descriptors() -> i64 {
 }
 
 /// Windows has no such limit.
-pub(crate) fn descriptors_max() -> i64 {
+pub fn descriptors_max() -> i64 {
     -1
 }
 

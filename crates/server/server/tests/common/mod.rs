@@ -1,4 +1,6 @@
-//! Servers inside the test's own process.
+//! Servers inside the test's own process. The tests of the admin server use this module too.
+
+pub mod history;
 
 use std::fmt::Write as _;
 use std::io::{Read, Write};
@@ -6,6 +8,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::time::Duration;
 
+use admin::AdminServer;
 use config::{Config, SystemProperties};
 use server::{Server, Version};
 use tempfile::TempDir;
@@ -41,7 +44,8 @@ impl Running {
         let properties = SystemProperties::new(Some(&self.flags), None, []);
         let config = Config::from_file(&path, &properties).unwrap();
         let version = Version { name: "3.9.5-test".into(), built: "2026-11-23 00:00 UTC".into() };
-        let server = Server::start(config, version, |failure| panic!("{failure}"));
+        let server =
+            Server::start(config, version, AdminServer::start, |failure| panic!("{failure}"));
         self.server = Some(server.unwrap());
     }
 

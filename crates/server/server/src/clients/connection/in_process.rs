@@ -16,10 +16,10 @@ use crate::clients::tls::config::ListenerKind;
 
 /// The caller of the admin port that a connection stands for.
 #[derive(Debug, Clone)]
-pub(crate) struct HttpCaller {
-    pub(crate) address: SocketAddr,
-    pub(crate) origin: Origin,
-    pub(crate) ids: Arc<[Id]>,
+pub struct HttpCaller {
+    pub address: SocketAddr,
+    pub origin: Origin,
+    pub ids: Arc<[Id]>,
 }
 
 impl Clients {

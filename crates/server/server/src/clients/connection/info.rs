@@ -8,22 +8,22 @@ use proto::{OpCode, SessionId, Zxid};
 use crate::clock::wall_ms;
 
 /// What Java prints for the last operation before there was one.
-pub(crate) const NO_OPERATION: &str = "null";
+pub const NO_OPERATION: &str = "null";
 
 /// Counters of one connection (`ServerCnxn`). Latencies in ms.
 #[derive(Debug, Clone)]
-pub(crate) struct ConnStats {
-    pub(crate) established_ms: i64,
-    pub(crate) received: u64,
-    pub(crate) sent: u64,
+pub struct ConnStats {
+    pub established_ms: i64,
+    pub received: u64,
+    pub sent: u64,
     /// `None` prints as NA.
-    pub(crate) last_op: Option<&'static str>,
-    pub(crate) last_cxid: Option<i32>,
-    pub(crate) last_zxid: Zxid,
-    pub(crate) last_response_ms: i64,
-    pub(crate) last_latency_ms: i64,
+    pub last_op: Option<&'static str>,
+    pub last_cxid: Option<i32>,
+    pub last_zxid: Zxid,
+    pub last_response_ms: i64,
+    pub last_latency_ms: i64,
     min_latency_ms: i64,
-    pub(crate) max_latency_ms: i64,
+    pub max_latency_ms: i64,
     total_latency_ms: i64,
     count: i64,
 }
@@ -41,19 +41,19 @@ pub(in crate::clients) struct Answered {
 
 /// A connection as monitoring commands show it.
 #[derive(Debug, Clone)]
-pub(crate) struct ConnInfo {
-    pub(crate) id: ConnId,
-    pub(crate) address: SocketAddr,
+pub struct ConnInfo {
+    pub id: ConnId,
+    pub address: SocketAddr,
     /// Accepted on `secureClientPort`.
-    pub(crate) is_secure: bool,
+    pub is_secure: bool,
     /// Java's NIO interest set: 1 for read, 4 for write; 0 for a four-letter word.
-    pub(crate) interest: u8,
-    pub(crate) queued: u32,
-    pub(crate) session: Option<SessionId>,
-    pub(crate) timeout_ms: i32,
+    pub interest: u8,
+    pub queued: u32,
+    pub session: Option<SessionId>,
+    pub timeout_ms: i32,
     /// The idle deadline, on the monotonic clock.
-    pub(crate) expires_ms: i64,
-    pub(crate) stats: ConnStats,
+    pub expires_ms: i64,
+    pub stats: ConnStats,
 }
 
 impl ConnStats {
@@ -87,11 +87,11 @@ impl ConnStats {
     }
 
     /// The minimum latency; 0 before the first reply.
-    pub(crate) fn min_latency_ms(&self) -> i64 {
+    pub fn min_latency_ms(&self) -> i64 {
         Some(self.min_latency_ms).filter(|min| *min != i64::MAX).unwrap_or(0)
     }
 
-    pub(crate) fn average_latency_ms(&self) -> i64 {
+    pub fn average_latency_ms(&self) -> i64 {
         self.total_latency_ms / self.count.max(1)
     }
 

@@ -15,7 +15,7 @@ use crate::clients::tenants::ConnTenant;
 use crate::clients::tls::session::TlsSession;
 use crate::clients::watch_replay::ConnReplay;
 use crate::limits::InFlight;
-use crate::observe::memory::ConnectionMemory;
+use crate::memory::ConnectionMemory;
 
 /// Backpressure: a connection with more unsent bytes than this is not read from.
 const OUT_PAUSE_BYTES: usize = 1 << 20;

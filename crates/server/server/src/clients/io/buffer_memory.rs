@@ -7,8 +7,8 @@ use tracing::warn;
 
 use super::thread::IoThread;
 use crate::clients::connection::state::Conn;
+use crate::memory::ConnectionMemory;
 use crate::observe::events::EventType;
-use crate::observe::memory::ConnectionMemory;
 use crate::observe::metrics::Counter;
 use crate::shared::Shared;
 

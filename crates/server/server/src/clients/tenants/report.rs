@@ -69,7 +69,7 @@ pub(crate) fn load_report(shared: &Shared, clients: &Clients, query: &Query) -> 
     let server = config.ensemble.my_id.filter(|_| config.is_distributed()).map_or(0, |id| id.0);
     let mut report = Report {
         server,
-        mode: shared.status.mode().to_owned(),
+        mode: shared.status.mode().name().to_owned(),
         members: members(shared, clients, server),
         ..Report::default()
     };

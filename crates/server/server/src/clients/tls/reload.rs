@@ -6,10 +6,10 @@ use tls::Reloadable;
 use tracing::{error, info};
 
 /// How often the files are checked.
-pub(crate) const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+pub const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Checks the files once. After a change, gives the new keys to `apply` and logs the result.
-pub(crate) fn refresh<T>(port: &str, keys: &Reloadable<T>, apply: impl FnOnce(&T)) {
+pub fn refresh<T>(port: &str, keys: &Reloadable<T>, apply: impl FnOnce(&T)) {
     match keys.refresh() {
         Ok(true) => {
             apply(&keys.current());

@@ -8,6 +8,14 @@ pub(crate) struct BufferStats {
     max: AtomicI64,
 }
 
+/// The last, smallest and largest size of a kind of message, in bytes; -1 before the first.
+#[derive(Debug, Clone, Copy)]
+pub struct Sizes {
+    pub last: i64,
+    pub min: i64,
+    pub max: i64,
+}
+
 impl BufferStats {
     pub(crate) fn new() -> Self {
         BufferStats {
@@ -28,6 +36,10 @@ impl BufferStats {
         self.last.store(-1, Relaxed);
         self.min.store(i64::MAX, Relaxed);
         self.max.store(-1, Relaxed);
+    }
+
+    pub(crate) fn sizes(&self) -> Sizes {
+        Sizes { last: self.last(), min: self.min(), max: self.max() }
     }
 
     pub(crate) fn last(&self) -> i64 {

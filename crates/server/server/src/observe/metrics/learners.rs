@@ -18,18 +18,18 @@ pub(super) struct Learners(Mutex<BTreeMap<LearnerId, LearnerStats>>);
 
 /// The statistics of a learner's connection (`LearnerHandler.getLearnerHandlerInfo`).
 #[derive(Debug, Clone)]
-pub(crate) struct LearnerStats {
-    pub(crate) address: SocketAddr,
+pub struct LearnerStats {
+    pub address: SocketAddr,
     /// When it connected, ms since 1970.
-    pub(crate) since_ms: i64,
-    pub(crate) waiting: i64,
-    pub(crate) waiting_bytes: i64,
-    pub(crate) received: i64,
+    pub since_ms: i64,
+    pub waiting: i64,
+    pub waiting_bytes: i64,
+    pub received: i64,
     /// A snapshot or log replay counts as one packet.
-    pub(crate) sent: i64,
-    pub(crate) requests: i64,
+    pub sent: i64,
+    pub requests: i64,
     /// The last zxid sent to the learner.
-    pub(crate) last_zxid: Option<Zxid>,
+    pub last_zxid: Option<Zxid>,
     /// The server id, which is the key of its summaries.
     key: String,
     /// The proposal whose ACK latency is being sampled, and when it was sent, in ms.

@@ -28,11 +28,14 @@ use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use config::MetricsProvider;
 
 pub(crate) use buffer_stats::BufferStats;
+pub use buffer_stats::Sizes;
 pub(crate) use keyed::{Keyed, namespace};
 pub(crate) use latencies::{RequestLatencies, Total};
+pub use learners::LearnerStats;
 pub(crate) use names::{Advanced, Basic, Counter, KeyedCounter, KeyedSummary};
 pub(crate) use op_counts::OpCounts;
-pub(crate) use readings::{Number, Reading, Readings};
+pub use readings::Number;
+pub(crate) use readings::{Reading, Readings};
 pub(crate) use stages::{CoreRound, Stage, StageTimes};
 pub(crate) use summary::{Percentiles, Samples, Summary, share};
 

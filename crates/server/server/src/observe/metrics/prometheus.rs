@@ -8,7 +8,7 @@ use super::summary::Distribution;
 use crate::observe::java_format;
 
 /// The content type of [`page`].
-pub(crate) const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 /// One line of the page.
 #[derive(Debug, Clone, PartialEq)]

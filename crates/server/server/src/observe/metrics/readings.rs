@@ -8,7 +8,7 @@ use crate::observe::java_format;
 
 /// A metric value with its Java type.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) enum Number {
+pub enum Number {
     /// An int or a long.
     Whole(i64),
     /// A double.
@@ -17,7 +17,7 @@ pub(crate) enum Number {
 
 impl Number {
     /// As Java prints it.
-    pub(crate) fn text(self) -> String {
+    pub fn text(self) -> String {
         match self {
             Number::Whole(value) => value.to_string(),
             Number::Real(value) => java_format::double(value),

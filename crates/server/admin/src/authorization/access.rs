@@ -1,0 +1,272 @@
+//! Who has made a request, and what the program's routes may use of the server.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr, TcpStream};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use admin_types::query::Query;
+use admin_types::report::Report;
+use axum::http::HeaderMap;
+use axum::http::request::Parts;
+use config::Config;
+use history::{Account, History};
+use peer::auth::{Outcome, Rules};
+use proto::{AclList, Id, path, perms};
+use rbac::{Capability, Login};
+use server::control::{
+    Attempt, Denial, Grant, HttpCaller, Interface, MemberPort, Origin, PASSWORD_POLL, Principal,
+    ServerHandle, TooManyAttempts, Verdict,
+};
+
+use super::credentials::{self, Credentials};
+use super::gate::Action;
+use super::refusal::Refusal;
+use crate::changes;
+use crate::context::Caller;
+use crate::http::connections::{Connection, Pin};
+use crate::http::route_error::RouteError;
+use crate::http::slots::Holder;
+
+/// How long a request waits for the hashes of others from its address.
+const HASH_WAIT_MAX: Duration = Duration::from_secs(30);
+
+/// The caller of a route. It is among the extensions of each request.
+#[derive(Clone)]
+pub struct Access {
+    server: Arc<ServerHandle>,
+    connection: Connection,
+    address: SocketAddr,
+    origin: Origin,
+    interface: Interface,
+    ids: Arc<[Id]>,
+    digest: Option<Arc<[u8]>>,
+    /// Why it was an administrator when the request began.
+    grant: Option<Grant>,
+}
+
+/// What the gate uses.
+impl Access {
+    /// The caller without its credentials.
+    pub(super) fn anonymous(
+        server: Arc<ServerHandle>,
+        caller: &Caller,
+        request: &Parts,
+        interface: Interface,
+    ) -> Self {
+        let (address, origin) = credentials::locate(&server, caller, request);
+        Access {
+            server,
+            connection: caller.connection.clone(),
+            address: SocketAddr::new(address, caller.port),
+            origin,
+            interface,
+            ids: Rules::initial_ids(address).into(),
+            digest: None,
+            grant: None,
+        }
+    }
+
+    /// Adds the identities of the certificate and of the `Authorization` header.
+    pub(super) fn sign_in(&mut self, caller: &Caller, headers: &HeaderMap) -> Result<(), Refusal> {
+        let presented = credentials::presented_ids(&self.server, caller);
+        self.add_ids(presented.as_deref().unwrap_or_default());
+        match (credentials::from_headers(headers).map_err(Refusal::Credentials)?, presented) {
+            (Credentials::Certificate, Err(why)) => {
+                Err(Refusal::Credentials(format!("x509 authentication failed: {why}")))
+            }
+            (Credentials::Digest(login), _) => {
+                let outcome =
+                    self.server.rules().authenticate("digest", Some(&login), self.address());
+                let Outcome::Accepted(ids) = outcome else {
+                    let text = "this server has digest authentication disabled";
+                    return Err(Refusal::Credentials(text.to_owned()));
+                };
+                self.add_ids(&ids);
+                self.digest = Some(login.into());
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn add_ids(&mut self, more: &[Id]) {
+        self.ids = [&self.ids, more].concat().into();
+    }
+
+    /// Adds the identity of a user's password. Returns whether it is right, if that is enforced.
+    pub(super) async fn check_password(&mut self) -> Result<Option<bool>, TooManyAttempts> {
+        let login = self.digest.as_deref().filter(|_| !self.principal().is_super_user());
+        let Some(login) = login.and_then(Login::new) else { return Ok(None) };
+        let (server, began) = (self.server.clone(), Instant::now());
+        let access = &server.rules().access;
+        loop {
+            match server.check_password(self.principal(), &login) {
+                Verdict::NoUser => return Ok(None),
+                Verdict::Pending if began.elapsed() > HASH_WAIT_MAX => return Err(TooManyAttempts),
+                Verdict::Pending => tokio::time::sleep(PASSWORD_POLL).await,
+                Verdict::Right(id) => {
+                    self.add_ids(&[id]);
+                    return Ok(access.is_enabled().then_some(true));
+                }
+                Verdict::Wrong => {
+                    server.rules().record_refusal(&self.ids, "login", None);
+                    return Ok(access.is_enabled().then_some(false));
+                }
+            }
+        }
+    }
+
+    /// Counts a wrong password. Returns how long the request must wait.
+    pub(super) fn throttle_login(
+        &self,
+        is_right: Option<bool>,
+    ) -> Result<Duration, TooManyAttempts> {
+        self.server.throttle_login(self.principal(), is_right)
+    }
+
+    pub(super) fn note_grant(&mut self) {
+        self.grant = Capability::GRANTABLE.into_iter().find_map(|it| self.authorize(it).ok());
+    }
+
+    /// Requires the authentication that the server requires of clients.
+    pub(crate) fn authenticate(&self) -> Result<(), Denial> {
+        self.server.authenticate(self.principal())
+    }
+
+    /// Decides by the present ACL of `/`, and logs nothing.
+    pub(crate) fn authorize(&self, capability: Capability) -> Result<Grant, Denial> {
+        self.server.authorize(self.principal(), capability, self.interface)
+    }
+
+    /// Whether the caller has the capability on Oxkeeper's own routes too.
+    pub(crate) fn has_everywhere(&self, capability: Capability) -> bool {
+        Access { interface: Interface::Oxkeeper, ..self.clone() }.authorize(capability).is_ok()
+    }
+
+    fn principal(&self) -> Principal<'_> {
+        Principal { ids: &self.ids, address: self.address(), origin: self.origin }
+    }
+
+    pub(crate) fn attempt(&self, capability: Capability, operation: &'static str) -> Attempt<'_> {
+        // As in the audit line of a client's reconfig.
+        let znode = (operation == "reconfig").then_some(path::CONFIG);
+        Attempt { caller: self.principal(), session: None, capability, operation, znode }
+    }
+
+    pub(crate) fn grant(&self) -> Option<Grant> {
+        self.grant
+    }
+
+    pub(crate) fn holder(&self) -> Holder {
+        (self.principal().source(), self.grant)
+    }
+
+    pub(crate) fn pin(&self) -> Pin {
+        self.connection.pin()
+    }
+
+    pub(crate) fn server(&self) -> &Arc<ServerHandle> {
+        &self.server
+    }
+}
+
+impl Access {
+    /// Whether a connection that `other` has opened can stand for this caller.
+    pub fn is_same_caller(&self, other: &Access) -> bool {
+        self.ids == other.ids && self.origin == other.origin
+    }
+
+    /// The caller's IP address.
+    pub fn address(&self) -> IpAddr {
+        self.address.ip()
+    }
+
+    /// The caller's identities, its address among them.
+    pub fn ids(&self) -> &Arc<[Id]> {
+        &self.ids
+    }
+
+    /// `USER:PASSWORD`, if the caller has sent that.
+    pub fn digest_credentials(&self) -> Option<&[u8]> {
+        self.digest.as_deref()
+    }
+
+    /// Opens a client connection that has the caller's address and identities.
+    ///
+    /// # Errors
+    /// If a limit of connections is reached.
+    pub fn connect(&self) -> io::Result<TcpStream> {
+        let (address, origin, ids) = (self.address, self.origin, self.ids.clone());
+        self.server.connect_as(HttpCaller { address, origin, ids })
+    }
+
+    /// Whether the caller may read the node at `path`, if it has this ACL.
+    pub fn may_read(&self, path: &str, acl: &AclList) -> bool {
+        self.server.rules().allows(path, acl, perms::READ, &self.ids)
+    }
+
+    /// The account for all that the caller's requests hold.
+    pub fn memory(&self) -> Account {
+        self.server.memory_account(self.principal(), self.grant)
+    }
+
+    /// Whether the server takes reads and writes.
+    pub fn is_serving(&self) -> bool {
+        self.server.status().is_serving() && !self.server.status().is_read_only()
+    }
+
+    /// For work that begins after a wait, during which the route's capability may have been lost.
+    pub(crate) fn require(&self, capability: Capability) -> Result<(), RouteError> {
+        self.authorize(capability).map(drop).map_err(|it| Refusal::from(it).into_error(true))
+    }
+
+    /// The server's configuration.
+    pub fn config(&self) -> &Config {
+        self.server.config()
+    }
+
+    /// The most that a request to this server may have.
+    pub fn request_max_bytes(&self) -> usize {
+        self.server.history().files().limits.max_buffer_bytes
+    }
+
+    /// The port that the request came to.
+    pub fn admin_port(&self) -> u16 {
+        self.server.admin_port()
+    }
+
+    /// All members, or the standalone server. It blocks.
+    pub fn member_ports(&self) -> Vec<MemberPort> {
+        self.server.member_ports()
+    }
+
+    /// The load on this server, for an administrator. It blocks.
+    ///
+    /// # Errors
+    /// The response.
+    pub fn load_report(&self, query: &Query) -> Result<Report, RouteError> {
+        self.require(Capability::Observe).map(|()| self.server.load_report(query))
+    }
+
+    /// Sets this server's threshold of slow requests, for an administrator.
+    ///
+    /// # Errors
+    /// The response.
+    pub fn set_slow_threshold(&self, threshold_ms: u32) -> Result<Action, RouteError> {
+        self.require(Capability::Operate)?;
+        self.server.set_slow_threshold(threshold_ms);
+        Ok(Action::Done(format!("{threshold_ms} ms")))
+    }
+
+    /// The unfiltered history and the directory of its snapshots, for an administrator.
+    ///
+    /// # Errors
+    /// The response.
+    pub fn history(&self) -> Result<(&Arc<History>, &Path), RouteError> {
+        self.require(Capability::Restore)?;
+        changes::require_enabled(&self.server).map_err(|it| it.with("code", "disabled"))?;
+        Ok((self.server.history(), self.server.snap_dir()))
+    }
+}

@@ -1,0 +1,123 @@
+//! What the headers and the certificate of a request say about its caller.
+
+use std::net::IpAddr;
+
+use axum::http::header::{AUTHORIZATION, CONNECTION, HOST};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, Version};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use proto::Id;
+use server::control::{Origin, ServerHandle};
+use tls::Use;
+use tls::rustls::pki_types::UnixTime;
+
+use crate::context::Caller;
+
+/// Far more than any real credentials, and far less than a request to the leader may carry.
+const CREDENTIALS_MAX_BYTES: usize = 4096;
+/// The beginnings of the headers that proxies add.
+const PROXY_HEADERS: [&str; 10] = [
+    "forwarded",
+    "via",
+    "x-forwarded",
+    "x-original-",
+    "x-real-ip",
+    "x-client-ip",
+    "x-cluster-client-ip",
+    "x-envoy-",
+    "true-client-ip",
+    "cf-connecting-ip",
+];
+
+/// The content of an `Authorization` header.
+pub(super) enum Credentials {
+    /// No header, or `ip`: the connection has the identities.
+    None,
+    Certificate,
+    /// `USER:PASSWORD`
+    Digest(Vec<u8>),
+}
+
+pub(crate) fn has_credentials(headers: &HeaderMap) -> bool {
+    headers.contains_key(AUTHORIZATION)
+}
+
+/// The error says what is expected, and repeats nothing of the header.
+pub(super) fn from_headers(headers: &HeaderMap) -> Result<Credentials, String> {
+    let Some(value) = headers.get(AUTHORIZATION) else { return Ok(Credentials::None) };
+    let text = str::from_utf8(value.as_bytes()).unwrap_or_default();
+    let (scheme, rest) = text.split_once(' ').unwrap_or((text, ""));
+    let digest = match &*scheme.to_ascii_lowercase() {
+        "ip" => return Ok(Credentials::None),
+        "x509" => return Ok(Credentials::Certificate),
+        "digest" => Some(rest.as_bytes().to_vec()),
+        "basic" => BASE64_STANDARD.decode(rest.trim()).ok(),
+        _ => None,
+    };
+    // Without the colon, a password would be taken for a user's name, and be logged.
+    let is_valid = |it: &Vec<u8>| it.contains(&b':') && it.len() <= CREDENTIALS_MAX_BYTES;
+    let usage =
+        "the Authorization header must be `digest USER:PASSWORD`, `Basic BASE64`, `ip` or `x509`";
+    digest.filter(is_valid).map(Credentials::Digest).ok_or_else(|| usage.to_owned())
+}
+
+/// The caller's address, which is that in `X-Forwarded-For` if the header is trusted.
+pub(super) fn locate(server: &ServerHandle, caller: &Caller, request: &Parts) -> (IpAddr, Origin) {
+    let is_trusted = server.config().admin.use_x_forwarded_for;
+    // The proxy appends the address that it saw; the caller may have written the earlier ones.
+    let header =
+        request.headers.get_all("x-forwarded-for").iter().next_back().filter(|_| is_trusted);
+    let last = header.and_then(|list| list.to_str().ok()?.rsplit(',').next()?.trim().parse().ok());
+    match last {
+        Some(address) => (IpAddr::to_canonical(&address), Origin::Remote),
+        None if is_proxied(request) => (caller.address, Origin::Proxy),
+        None => (caller.address, caller.origin),
+    }
+}
+
+fn is_proxied(request: &Parts) -> bool {
+    let headers = &request.headers;
+    let is_proxys =
+        |name: &HeaderName| PROXY_HEADERS.iter().any(|it| name.as_str().starts_with(it));
+    // By default nginx adds no header, but says needlessly that it closes an HTTP/1.0 connection.
+    let is_nginx = request.version == Version::HTTP_10
+        && headers.contains_key(HOST)
+        && headers.get(CONNECTION).is_some_and(|value| value == "close");
+    is_nginx || headers.keys().any(is_proxys)
+}
+
+/// The identities that the secure client port would give the caller's certificate, or why none.
+pub(crate) fn presented_ids<'a>(
+    server: &ServerHandle,
+    caller: &'a Caller,
+) -> &'a Result<Vec<Id>, String> {
+    caller.presented_ids.get_or_init(|| {
+        let ids = certificate_ids(server, caller)?;
+        let own = &caller.certificates[0];
+        let names_caller = client_settings(server)
+            .is_ok_and(|it| it.client_hostname_check.allow(own, caller.address, |_| Vec::new()));
+        match names_caller {
+            true => Ok(ids),
+            false => Err("it does not name this address (ssl.clientHostnameVerification)".into()),
+        }
+    })
+}
+
+fn client_settings(server: &ServerHandle) -> Result<tls::Settings, tls::Error> {
+    tls::Settings::read(tls::Family::Clients, |name| server.config().tls_setting(name))
+}
+
+/// HTTPS has validated the certificate against the quorum trust store. As in Java, it is an
+/// identity only if the client trust store accepts it, too.
+fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, String> {
+    let no_provider = "the x509 provider is off; set secureClientPort or an authProvider";
+    let x509 = server.rules().x509.as_ref().ok_or(no_provider)?;
+    let no_certificate = "no client certificate; use HTTPS with admin.needClientAuth=true";
+    let (own, issuers) = caller.certificates.split_first().ok_or(no_certificate)?;
+    let settings = client_settings(server).map_err(|error| error.to_string())?;
+    let store = settings.trust_store.as_ref().ok_or("ssl.trustStore.location is not set")?;
+    let validator = store.validator(&settings).map_err(|error| error.to_string())?;
+    let validated = validator.validate(own, issuers, Use::Client, UnixTime::now());
+    validated.map_err(|refusal| refusal.to_string())?;
+    Ok(x509.ids(&tls::subject(own).ok_or("the certificate cannot be parsed")?))
+}

@@ -1,0 +1,194 @@
+//! Holds every request to what its route has declared, before its body is read.
+//!
+//! Invariant: no handler checks a capability that its route could declare.
+
+use std::io;
+use std::sync::Arc;
+
+use axum::extract::{MatchedPath, Request, State};
+use axum::http::header::ALLOW;
+use axum::http::{HeaderMap, Method, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use rbac::Capability;
+use server::control::{Interface, Outcome};
+use tracing::error;
+
+use super::access::Access;
+use super::refusal::Refusal;
+use super::routes::{Declaration, Requirement};
+use crate::console::{self, browser};
+use crate::context::{Admin, Caller};
+use crate::http::body::{with_check, with_guard};
+use crate::http::request_memory::count_response;
+use crate::http::route_error::RouteError;
+
+/// The declarations of one router.
+#[derive(Clone)]
+pub(crate) struct Gate {
+    pub(crate) admin: Arc<Admin>,
+    pub(crate) declarations: Arc<[Declaration]>,
+}
+
+/// As an extension of a response: what the timeline says of the request, instead of its parameters.
+#[derive(Debug, Clone)]
+pub enum Action {
+    /// Nothing, as for a dry run.
+    None,
+    /// These details.
+    Done(String),
+}
+
+/// The layer of all routes.
+pub(crate) async fn guard(
+    State(gate): State<Gate>,
+    path: MatchedPath,
+    request: Request,
+    next: Next,
+) -> Response {
+    let path = path.as_str();
+    let method = if request.method() == Method::HEAD { &Method::GET } else { request.method() };
+    let declared = || gate.declarations.iter().filter(|it| it.path == path);
+    let Some(requirement) = declared().find(|it| it.method == method).map(|it| it.requirement)
+    else {
+        return undeclared(path, declared().map(|it| it.method.as_str()).collect());
+    };
+    // A download takes a snapshot.
+    let is_change =
+        !method.is_safe() || matches!(requirement, Requirement::Capability(Capability::Backup, _));
+    let has_credentials = super::credentials::has_credentials(request.headers());
+    let handler = |request| next.run(request);
+    match pass(&gate.admin, Interface::Oxkeeper, requirement, is_change, request, handler).await {
+        Ok(response) => response,
+        // The API takes a caller without credentials for one that is known by its address.
+        Err(refusal) => {
+            refusal.into_error(has_credentials || console::is_api(path)).into_response()
+        }
+    }
+}
+
+fn undeclared(path: &str, mut allowed: Vec<&str>) -> Response {
+    if allowed.is_empty() {
+        error!("The admin route {path} is refused, because it does not declare who may use it");
+        let text = "this route does not declare who may use it";
+        return RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, text).into_response();
+    }
+    allowed.extend(allowed.contains(&"GET").then_some("HEAD"));
+    (StatusCode::METHOD_NOT_ALLOWED, [(ALLOW, allowed.join(","))]).into_response()
+}
+
+/// Runs `handler` if the caller meets the requirement. The request then has its [`Access`].
+pub(crate) async fn pass<F: Future<Output = Response>>(
+    admin: &Admin,
+    interface: Interface,
+    requirement: Requirement,
+    is_change: bool,
+    request: Request,
+    handler: impl FnOnce(Request) -> F,
+) -> Result<Response, Refusal> {
+    let (mut head, body) = request.into_parts();
+    let caller = head.extensions.remove::<Caller>().expect("the listener adds the caller");
+    caller.connection.mark_used();
+    let mut access = Access::anonymous(admin.server.clone(), &caller, &head, interface);
+    let admitted = admit(&mut access, requirement, is_change, &caller, &head.headers).await;
+    head.extensions.insert(access.clone());
+    let (account, is_read) = (access.memory(), head.method.is_safe());
+    let uri = head.uri.clone();
+    let handle = async {
+        let response = handler(Request::from_parts(head, body)).await;
+        let is_public = requirement == Requirement::Public;
+        match is_public.then(|| admin.public_responses.try_acquire(&access)).flatten() {
+            Some(slot) => response.map(|body| with_guard(body, slot)),
+            None => count_response(&account, is_read, response).into_response(),
+        }
+    };
+    let Requirement::Capability(capability, operation) = requirement else {
+        admitted?;
+        return Ok(handle.await);
+    };
+    let (log, attempt) = (admin.server.access_log(), access.attempt(capability, operation));
+    let granted = admitted.and_then(|()| Ok(access.authorize(capability)?));
+    log.granted(attempt, granted.inspect_err(|refusal| log.refused(attempt, refusal))?);
+
+    // If the caller disconnects, the work may still be done.
+    let mut audit = OnDrop(Outcome::Invoked, |outcome| log.audit(attempt, outcome));
+    let reserved = admin.reserved_connections.try_acquire(&access).map(|slot| (slot, access.pin()));
+    let response = handle.await;
+    audit.0 = if response.status().is_success() { Outcome::Success } else { Outcome::Failure };
+    drop(audit);
+    let action = response.extensions().get::<Action>();
+    if is_change && response.status().is_success() {
+        match action {
+            Some(Action::None) => {}
+            Some(Action::Done(details)) => log.changed(attempt, Some(details)),
+            // A continuous backup repeats these.
+            None if matches!(operation, "backupStatus" | "backupLog" | "backupReport") => {}
+            // These write through the client port, which knows what they change.
+            None if matches!(operation, "limits" | "access") => {}
+            None => log.changed(attempt, uri.query()),
+        }
+    }
+    let check = move || recheck(&access, capability, operation);
+    Ok(response.map(|body| with_guard(with_check(body, check), reserved)))
+}
+
+/// Everything but the capability.
+async fn admit(
+    access: &mut Access,
+    requirement: Requirement,
+    is_change: bool,
+    caller: &Caller,
+    headers: &HeaderMap,
+) -> Result<(), Refusal> {
+    let server = access.server().clone();
+    if is_change {
+        browser::check_change(&server, headers).map_err(Refusal::Browser)?;
+    }
+    if matches!(requirement, Requirement::Client | Requirement::Capability(..)) {
+        browser::check_read(&server, headers).map_err(Refusal::Browser)?;
+    }
+    if requirement == Requirement::Public {
+        return Ok(());
+    }
+    match access.sign_in(caller, headers) {
+        // It may be meant for a proxy.
+        Err(_) if matches!(requirement, Requirement::Anyone | Requirement::Authenticated) => {}
+        result => result?,
+    }
+    let is_right = access.check_password().await?;
+    let wait = access.throttle_login(is_right)?;
+    if !wait.is_zero() {
+        tokio::time::sleep(wait).await;
+    }
+    if is_right == Some(false)
+        && !matches!(requirement, Requirement::Anyone | Requirement::Authenticated)
+    {
+        return Err(Refusal::Credentials("the password is wrong or has expired".to_owned()));
+    }
+    access.note_grant();
+    match requirement {
+        Requirement::Anyone | Requirement::SignIn => Ok(()),
+        _ => Ok(access.authenticate()?),
+    }
+}
+
+/// A download is long, and ends when its caller loses the capability.
+fn recheck(access: &Access, capability: Capability, operation: &'static str) -> io::Result<()> {
+    if capability != Capability::Backup {
+        return Ok(());
+    }
+    access.authorize(capability).map(drop).map_err(|denial| {
+        let reason = format_args!("its response is aborted, because now {denial}");
+        access.server().access_log().refused(access.attempt(capability, operation), &reason);
+        io::Error::other(denial)
+    })
+}
+
+/// Calls the function with the last value when it is dropped.
+struct OnDrop<F: Fn(Outcome)>(Outcome, F);
+
+impl<F: Fn(Outcome)> Drop for OnDrop<F> {
+    fn drop(&mut self) {
+        (self.1)(self.0);
+    }
+}

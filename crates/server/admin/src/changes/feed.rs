@@ -1,0 +1,304 @@
+//! Produces one feed, on its own thread.
+
+use std::io::Write;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use axum::http::StatusCode;
+use history::json::Extras;
+use history::{
+    ChangeReader, DeleteRole, Error, Position, Recording, RecursiveDeletes, Reservation, Stamp,
+};
+use peer::changes::Change;
+use proto::Zxid;
+use rbac::Capability;
+use server::control::ServerHandle;
+
+use super::encode::Encoder;
+use super::filter::{Consumer, Filter};
+use super::last::{Page, Search};
+use super::options::{Options, Since};
+use super::rate::{self, Rate};
+use crate::authorization::access::Access;
+use crate::http::route_error::RouteError;
+use crate::http::stream::StreamWriter;
+
+/// How often a feed reports its position.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+/// How often an idle feed checks that its consumer is still there.
+const IDLE_CHECK: Duration = Duration::from_millis(500);
+
+struct Feed<'a> {
+    access: &'a Access,
+    consumer: Consumer<'a>,
+    deletes: &'a RecursiveDeletes,
+    filter: Filter<'a>,
+    options: &'a Options,
+    /// `None` if the options let the recording go on for minutes.
+    recording: Option<Recording>,
+    start: Position,
+    /// The last transaction to read.
+    limit: Zxid,
+    /// After the last change to send. It need not be that of a transaction.
+    end: Position,
+    /// Sent before the first change.
+    initial: Option<Initial>,
+    has_begun: bool,
+    /// The position of the last progress line, and what identifies it.
+    reported: Option<(Zxid, Stamp)>,
+    rate: Option<Rate>,
+    encoder: Encoder<'a>,
+    out: &'a mut StreamWriter,
+}
+
+/// The last write of a node before the oldest position.
+struct Initial {
+    write: Change,
+    /// The ACLs after this position are not in `write`.
+    snapshot: Zxid,
+    _memory: Reservation,
+}
+
+pub(super) fn run(
+    access: &Access,
+    options: &Options,
+    out: &mut StreamWriter,
+) -> Result<(), RouteError> {
+    let (server, account) = (&**access.server(), &access.memory());
+    shows_writers(access, options)?;
+    let history = server.history();
+    let recording = options.records_briefly.then(|| history.record_briefly());
+    if recording.is_none() {
+        history.record();
+    }
+    let until = options.until.map(|until| start(server, until)).transpose()?;
+    let consumer = Consumer { server, ids: access.ids(), options, account, until };
+    let (since, mut limit) = (start(server, options.since)?, Zxid(i64::MAX));
+    let mut reader = match &recording {
+        Some(recording) => recording.changes(since.start(), &options.path)?,
+        None => history.changes(since.start(), &options.path)?,
+    };
+    if !options.follows {
+        limit = history.applied()?;
+    }
+    let end = until.filter(|until| until.zxid() <= limit).unwrap_or(limit.into());
+    let mut page = Page::after(since, consumer);
+    if let Some((count, recording)) = options.last.zip(recording.as_ref()) {
+        page =
+            Search { consumer, recording, applied: limit, out }.page(since, end.zxid(), count)?;
+        reader = recording.changes(page.start.start(), &options.path)?;
+    }
+    let start = page.start;
+    let initial = match options.with_initial && start == since {
+        true => initial(consumer, start.start())?,
+        false => None,
+    };
+    let filter = consumer.filter(initial.as_ref().map_or(start.start(), |it| it.snapshot))?;
+    let mut feed = Feed {
+        access,
+        consumer,
+        deletes: &page.deletes,
+        filter,
+        options,
+        recording,
+        start,
+        limit,
+        end,
+        initial,
+        has_begun: false,
+        reported: None,
+        rate: options.rate.map(|max| Rate::new(max, start.start())),
+        encoder: Encoder::new(options),
+        out,
+    };
+    match feed.send_all(reader.counted_in(account)) {
+        Err(error) if feed.has_begun => {
+            feed.encoder.error(&error, feed.out)?;
+            feed.out.flush()?;
+            // A feed that follows has no regular end, so its consumer cannot mistake this for one.
+            if options.follows { Ok(()) } else { Err(error) }
+        }
+        result => result,
+    }
+}
+
+/// A caller who may not see the writers may not search for one either.
+fn shows_writers(access: &Access, options: &Options) -> Result<bool, RouteError> {
+    match options.user {
+        Some(_) => access.require(Capability::Observe).map(|()| true),
+        None => Ok(access.authorize(Capability::Observe).is_ok()),
+    }
+}
+
+fn start(server: &ServerHandle, since: Since) -> Result<Position, RouteError> {
+    let history = server.history();
+    let zxid = match since {
+        Since::Position(position, stamp) => {
+            stamp.map(|stamp| history.check_stamp(position.zxid(), stamp)).transpose()?;
+            return Ok(position);
+        }
+        Since::Oldest => history.oldest(),
+        Since::Now => {
+            // Waits for a batch that is being applied unrecorded, which would cost a snapshot read.
+            drop(server.tree());
+            history.applied()
+        }
+        Since::Time(time_ms) => history.zxid_before(time_ms),
+    };
+    match (zxid, since) {
+        (Err(Error::Purged { oldest, .. }), Since::Time(_)) => {
+            let text = format!(
+                "the history of that time was purged from this server; the oldest position left is \
+                 {oldest}. Ask another server, or start from there"
+            );
+            Err(RouteError::new(StatusCode::GONE, text).with("oldest", oldest.to_string()))
+        }
+        (zxid, _) => Ok(zxid?.into()),
+    }
+}
+
+fn initial(consumer: Consumer<'_>, oldest: Zxid) -> Result<Option<Initial>, Error> {
+    let path = &*consumer.options.path;
+    let node = consumer.server.history().initial_version(path, oldest, consumer.account)?;
+    let Some(node) = node.filter(|node| node.stat.mzxid > Zxid::ZERO) else { return Ok(None) };
+    let write = Change {
+        restrictions: node.restriction.into_iter().collect(),
+        ..Change::last_write(path, &node.stat, node.data)
+    };
+    Ok(Some(Initial { write, snapshot: node.snapshot, _memory: node.memory }))
+}
+
+impl Feed<'_> {
+    fn send_all(&mut self, mut reader: ChangeReader) -> Result<(), RouteError> {
+        let mut reported = Instant::now();
+        loop {
+            let mut sent = Ok(());
+            let has_read = reader.read(self.limit, &mut |changes| sent = self.send(changes))?;
+            sent?;
+            self.check_login()?;
+            self.begin()?;
+            if self.rate.as_mut().is_some_and(|rate| rate.is_exceeded(reader.position())) {
+                reader = self.skip()?;
+            }
+            let is_done = reader.position() >= self.end.zxid();
+            if is_done || reported.elapsed() >= PROGRESS_INTERVAL {
+                self.progress(self.sent_upto(reader.position()))?;
+                self.out.flush()?;
+                reported = Instant::now();
+            }
+            if is_done || self.out.is_closed() || self.consumer.server.status().is_stopping() {
+                return if is_done { Ok(()) } else { Err(Error::NotServing.into()) };
+            }
+            if !has_read || reader.has_caught_up() {
+                self.out.flush()?;
+                reader.wait(IDLE_CHECK);
+            }
+        }
+    }
+
+    /// The consumer's position once the transaction `read` has been read.
+    fn sent_upto(&self, read: Zxid) -> Position {
+        match read >= self.end.zxid() && self.end.zxid() >= self.start.zxid() {
+            true => self.end,
+            false => self.start.max(read.min(self.end.zxid())),
+        }
+    }
+
+    /// Going on would move the consumer's position past changes that a new login shows.
+    fn check_login(&self) -> Result<(), RouteError> {
+        let text = "the user's password has changed or expired; resume with the present one";
+        match self.consumer.server.rules().has_outdated_login(self.consumer.ids) {
+            true => Err(RouteError::new(StatusCode::UNAUTHORIZED, text)),
+            false => Ok(()),
+        }
+    }
+
+    /// Pauses, during which the core need not record, and goes on from the present.
+    fn skip(&mut self) -> Result<ChangeReader, RouteError> {
+        let server = self.consumer.server;
+        self.out.flush()?;
+        self.recording = None;
+        thread::sleep(rate::WINDOW);
+        let recording = self.recording.insert(server.history().record_briefly());
+        self.start = start(server, Since::Now)?;
+        self.rate = self.options.rate.map(|max| Rate::new(max, self.start.start()));
+        let reader = recording.changes(self.start.start(), &self.options.path)?;
+        let stamp = self.stamp(self.start.zxid());
+        self.encoder.skipped(self.start, stamp, self.out)?;
+        self.out.flush()?;
+        Ok(reader.counted_in(self.consumer.account))
+    }
+
+    /// The response begins after the first read, so that a bad position is an error status.
+    fn begin(&mut self) -> Result<(), RouteError> {
+        if std::mem::replace(&mut self.has_begun, true) {
+            return Ok(());
+        }
+        let mut headers = vec![("oxkeeper-since", self.start.to_string())];
+        if !self.options.follows {
+            headers.push(("oxkeeper-until", self.sent_upto(self.limit).to_string()));
+        }
+        headers.extend(
+            self.consumer
+                .warning(self.start.start())
+                .map(|text| ("oxkeeper-warning", text.to_owned())),
+        );
+        // Keeps nginx from buffering the stream.
+        headers.push(("x-accel-buffering", "no".to_owned()));
+        self.out.begin(self.encoder.content_type(), &headers);
+        if let Some(initial) = self.initial.take()
+            && self.filter.shows_initial(&initial.write)?
+        {
+            let extras = Extras { initial_at: Some(self.start), ..Extras::default() };
+            self.encoder.change(&initial.write, extras, self.out)?;
+        }
+        self.progress(self.start)
+    }
+
+    fn progress(&mut self, position: Position) -> Result<(), RouteError> {
+        let zxid = position.zxid();
+        let stamp = self.stamp(zxid);
+        Ok(self.encoder.progress(position, stamp, self.consumer.warning(zxid), self.out)?)
+    }
+
+    /// What identifies the history up to `zxid`, if the consumer may resume with it.
+    fn stamp(&mut self, zxid: Zxid) -> Option<Stamp> {
+        // The console's feeds are not resumed later, and must be cheap to open.
+        let is_wanted = self.options.is_event_stream
+            || (self.options.with_progress && !self.options.records_briefly);
+        if is_wanted && self.reported.is_none_or(|(reported, _)| reported != zxid) {
+            let history = self.consumer.server.history();
+            let mut stamp = history.header(zxid).map(Stamp::of);
+            if self.options.is_event_stream && !self.options.records_briefly {
+                stamp = stamp.or_else(|| history.stamp_upto(zxid));
+            }
+            self.reported = stamp.map(|stamp| (zxid, stamp));
+        }
+        self.reported.map(|(_, stamp)| stamp)
+    }
+
+    fn send(&mut self, changes: &mut dyn Iterator<Item = &Change>) -> Result<(), RouteError> {
+        self.begin()?;
+        let with_writer = shows_writers(self.access, self.options)?;
+        for change in changes {
+            let nodes = match self.deletes.role_of(change) {
+                DeleteRole::Unrelated => None,
+                DeleteRole::Below => continue,
+                DeleteRole::Top { nodes, .. } => Some(nodes),
+            };
+            if !self.filter.shows(self.start, change)? {
+                self.check_login()?;
+                continue;
+            }
+            if self.rate.as_mut().is_some_and(|rate| !rate.admits()) {
+                break;
+            }
+            self.encoder.change(
+                change,
+                Extras { with_writer, nodes, ..Extras::default() },
+                self.out,
+            )?;
+        }
+        Ok(())
+    }
+}

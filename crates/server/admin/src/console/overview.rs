@@ -1,0 +1,43 @@
+//! `GET /api/ensemble`. All open consoles share one answer, so their number costs nothing.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde_json::Value;
+use server::control::{Detail, wall_ms};
+use tokio::sync::Mutex;
+use tokio::task::spawn_blocking;
+
+use crate::context::Admin;
+use crate::http::route_error::{RouteError, json_response};
+use crate::members::list::describe;
+
+const AGE_MAX: Duration = Duration::from_secs(1);
+
+/// The last answer, and when it was complete.
+#[derive(Default)]
+pub(crate) struct Overview(Arc<Mutex<Option<(Instant, Value)>>>);
+
+impl Overview {
+    /// After a change that its caller expects to see.
+    pub(crate) async fn forget(&self) {
+        *self.0.lock().await = None;
+    }
+}
+
+pub(super) async fn get(State(admin): State<Arc<Admin>>) -> Result<Response, RouteError> {
+    let mut last = admin.overview.0.clone().lock_owned().await;
+    if let Some((_, answer)) = last.as_ref().filter(|(made, _)| made.elapsed() < AGE_MAX) {
+        return Ok(json_response(answer));
+    }
+    let ask = move || {
+        let time_ms = wall_ms();
+        let mut answer = describe(&admin.server, Detail::Counters);
+        answer["time"] = time_ms.into();
+        json_response(&last.insert((Instant::now(), answer)).1)
+    };
+    spawn_blocking(ask).await.map_err(|it| RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, it))
+}

@@ -1,0 +1,83 @@
+//! What the handlers of HTTP requests work with.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use proto::Id;
+use server::control::{Origin, ServerHandle};
+use tls::rustls::pki_types::CertificateDer;
+
+use super::backup::snapshots::BackupSnapshots;
+use super::commands::rate_limiter::RateLimiter;
+use super::console::Overview;
+use super::http::connections::Connection;
+use super::http::slots::Slots;
+use super::http::stream::Streams;
+
+/// The arguments of a command.
+pub(super) struct CommandRequest<'a> {
+    pub(super) server: &'a ServerHandle,
+    pub(super) query: &'a BTreeMap<String, String>,
+}
+
+/// What all requests to the admin server share.
+pub(super) struct Admin {
+    pub(super) server: Arc<ServerHandle>,
+    pub(super) snapshots: RateLimiter,
+    pub(super) restores: RateLimiter,
+    pub(super) feeds: Streams,
+    /// Separate, so that feeds cannot block a backup.
+    pub(super) transfers: Streams,
+    /// Java's read-only commands, and lists of sessions.
+    pub(super) commands: Slots,
+    /// Separate, so that commands cannot block monitoring.
+    pub(super) scrapes: Slots,
+    /// Each has a thread for each server.
+    pub(super) member_lists: Slots,
+    /// One at a time.
+    pub(super) member_changes: Slots,
+    /// The connections of administrators' requests that are not closed to make room.
+    pub(super) reserved_connections: Slots,
+    /// Metrics, small commands and the console's files that are sent however much of the memory
+    /// other callers hold.
+    pub(super) public_responses: Slots,
+    pub(super) overview: Overview,
+    pub(super) backup_snapshots: BackupSnapshots,
+}
+
+/// The HTTP client of a connection.
+#[derive(Clone)]
+pub(super) struct Caller {
+    pub(super) address: IpAddr,
+    pub(super) port: u16,
+    pub(super) origin: Origin,
+    pub(super) connection: Connection,
+    /// Empty without a client certificate.
+    pub(super) certificates: Arc<[CertificateDer<'static>]>,
+    /// What the certificates prove; they are validated once for a connection.
+    pub(super) presented_ids: Arc<OnceLock<Result<Vec<Id>, String>>>,
+}
+
+impl Admin {
+    pub(super) fn new(server: Arc<ServerHandle>) -> Self {
+        let interval = server.config().admin.rate_limiter_interval_ms.max(0) as u64;
+        Admin {
+            server,
+            // Java reads the same setting as microseconds here.
+            snapshots: RateLimiter::new(Duration::from_micros(interval)),
+            restores: RateLimiter::new(Duration::from_millis(interval)),
+            feeds: Streams::new("change feeds", Slots::new(64, 8)),
+            transfers: Streams::new("transfers", Slots::new(16, 4)),
+            commands: Slots::new(4, 2),
+            scrapes: Slots::new(2, 0),
+            member_lists: Slots::new(4, 1),
+            member_changes: Slots::new(1, 0),
+            reserved_connections: Slots::new(32, 8),
+            public_responses: Slots::new(64, 0).per_address(2),
+            overview: Overview::default(),
+            backup_snapshots: BackupSnapshots::default(),
+        }
+    }
+}

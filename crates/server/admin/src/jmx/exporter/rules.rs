@@ -1,0 +1,221 @@
+//! The agent's rule file.
+
+use std::fs;
+use std::path::Path;
+
+use fancy_regex::Regex;
+use saphyr::{ScanError, Yaml, YamlLoader};
+use saphyr_parser::Parser;
+
+use super::object_name::ObjectName;
+use super::{Bean, Error, pattern};
+
+/// Rule files have a few kilobytes.
+const FILE_MAX_BYTES: u64 = 4 << 20;
+
+/// What a rule file says.
+#[derive(Debug, Default)]
+pub struct Rules {
+    /// The rules that are left out, each with its reason.
+    pub skipped: Vec<String>,
+    pub(crate) list: Vec<Rule>,
+    pub(crate) has_lowercase_names: bool,
+    pub(crate) has_lowercase_labels: bool,
+    included: Option<Vec<ObjectName>>,
+    excluded: Vec<ObjectName>,
+    excluded_attributes: Vec<(ObjectName, Vec<String>)>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Rule {
+    pub pattern: Option<Regex>,
+    pub name: Option<String>,
+    pub value: Option<String>,
+    pub factor: Option<f64>,
+    pub help: Option<String>,
+    pub kind: Kind,
+    pub labels: Vec<(String, String)>,
+    pub has_snake_case: bool,
+    /// The pattern then sees no value.
+    pub is_cached: bool,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Kind {
+    #[default]
+    Untyped,
+    Gauge,
+    Counter,
+}
+
+impl Rules {
+    /// # Errors
+    /// When the file cannot be read, or asks for a protection that this page does not have.
+    pub fn read(path: &Path) -> Result<Self, Error> {
+        let read = || match fs::metadata(path).map_err(|error| error.to_string())? {
+            file if !file.is_file() || file.len() > FILE_MAX_BYTES => {
+                Err("it is no file of at most 4 MiB".to_owned())
+            }
+            _ => Self::parse(&String::from_utf8_lossy(
+                &fs::read(path).map_err(|error| error.to_string())?,
+            )),
+        };
+        read().map_err(|why| Error::RuleFile(path.display().to_string(), why))
+    }
+
+    /// # Errors
+    /// As [`Rules::read`].
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let documents = load(text.trim_start_matches('\u{feff}'));
+        let documents = documents.map_err(|error| format!("it is not YAML: {error}"))?;
+        let empty = Yaml::Mapping(Default::default());
+        let file = documents
+            .first()
+            .filter(|file| !file.is_null() && !file.is_badvalue())
+            .unwrap_or(&empty);
+        if !file.is_mapping() {
+            return Err("it must be a map with keys such as rules".to_owned());
+        }
+        let server = get(file, "httpServer");
+        if ["authentication", "ssl"].iter().any(|key| server.and_then(|it| get(it, key)).is_some())
+        {
+            return Err(
+                "httpServer asks for a login or TLS, which this port does not have. Remove \
+                        that and bind the port to a private address, or use the HTTPS port of \
+                        PrometheusMetricsProvider"
+                    .to_owned(),
+            );
+        }
+        let names = |key, old_key| {
+            let list = get(file, key).or(get(file, old_key)).map(texts);
+            list.map(|list| list.iter().map(|it| ObjectName::parse(it)).collect()).transpose()
+        };
+        let mut rules = Rules {
+            has_lowercase_names: is_true(file, "lowercaseOutputName"),
+            has_lowercase_labels: is_true(file, "lowercaseOutputLabelNames"),
+            included: names("includeObjectNames", "whitelistObjectNames")?,
+            excluded: names("excludeObjectNames", "blacklistObjectNames")?.unwrap_or_default(),
+            ..Rules::default()
+        };
+        for (name, attributes) in entries(get(file, "excludeObjectNameAttributes")) {
+            rules.excluded_attributes.push((ObjectName::parse(&name)?, texts(attributes)));
+        }
+        let remote = ["hostPort", "jmxUrl"].into_iter().filter(|key| get(file, key).is_some());
+        rules.skipped.extend(remote.map(|key| format!("{key} has no effect: there is no JMX")));
+        let Some(list) = get(file, "rules") else {
+            return Ok(Rules { list: vec![Rule::default()], ..rules });
+        };
+        for (number, rule) in (1..).zip(list.as_sequence().ok_or("rules must be a list")?) {
+            match Rule::parse(rule) {
+                Ok(rule) => rules.list.push(rule),
+                Err(why) => rules.skipped.push(format!("rule {number} is left out: {why}")),
+            }
+        }
+        Ok(rules)
+    }
+
+    pub(crate) fn includes(&self, bean: &Bean) -> bool {
+        let is_among = |names: &[ObjectName]| names.iter().any(|name| name.matches(bean));
+        self.included.as_deref().is_none_or(is_among) && !is_among(&self.excluded)
+    }
+
+    pub(crate) fn excludes_attribute(&self, bean: &Bean, attribute: &str) -> bool {
+        let mut lists = self.excluded_attributes.iter();
+        lists.any(|(name, list)| list.iter().any(|it| it == attribute) && name.matches(bean))
+    }
+}
+
+impl Rule {
+    fn parse(yaml: &Yaml<'_>) -> Result<Self, String> {
+        let field = |key| get(yaml, key).and_then(text);
+        let labels = entries(get(yaml, "labels"))
+            .map(|(name, value)| (name, text(value).unwrap_or_default()));
+        let rule = Rule {
+            pattern: field("pattern").as_deref().map(pattern::compile).transpose()?,
+            name: field("name"),
+            value: field("value").filter(|value| !value.is_empty()),
+            factor: field("valueFactor")
+                .map(|it| it.parse().map_err(|_| format!("valueFactor {it:?} is no number")))
+                .transpose()?,
+            help: field("help"),
+            kind: match field("type").map(|it| it.to_uppercase()).as_deref() {
+                Some("GAUGE") => Kind::Gauge,
+                Some("COUNTER") => Kind::Counter,
+                _ => Kind::Untyped,
+            },
+            labels: labels.collect(),
+            has_snake_case: is_true(yaml, "attrNameSnakeCase"),
+            is_cached: is_true(yaml, "cache"),
+        };
+        match rule.name.is_some() && rule.pattern.is_none() || !yaml.is_mapping() {
+            true => Err("it needs a pattern".to_owned()),
+            false => Ok(rule),
+        }
+    }
+}
+
+/// With the merge key `<<` of YAML 1.1, which the agent reads.
+/// As in the agent, the last of equal keys counts.
+fn load(text: &str) -> Result<Vec<Yaml<'_>>, ScanError> {
+    let mut loader = YamlLoader::default();
+    loader.allow_duplicate_keys(true);
+    Parser::new_from_str(text).load(&mut loader, true)?;
+    loader.error().cloned().map_or(Ok(()), Err)?;
+    Ok(loader.into_documents())
+}
+
+fn get<'a, 'b>(map: &'a Yaml<'b>, key: &str) -> Option<&'a Yaml<'b>> {
+    let merged = || {
+        let base = map.as_mapping_get("<<")?;
+        get(base, key).or_else(|| base.as_sequence()?.iter().find_map(|base| get(base, key)))
+    };
+    map.as_mapping_get(key).or_else(merged).filter(|value| !value.is_null())
+}
+
+fn entries<'a, 'b>(map: Option<&'a Yaml<'b>>) -> impl Iterator<Item = (String, &'a Yaml<'b>)> {
+    let entries = map.and_then(Yaml::as_mapping).into_iter().flatten();
+    entries.filter_map(|(key, value)| Some((text(key)?, value)))
+}
+
+fn text(value: &Yaml<'_>) -> Option<String> {
+    let number = || {
+        value
+            .as_integer()
+            .map(|it| it.to_string())
+            .or(value.as_floating_point().map(|it| it.to_string()))
+    };
+    value.as_str().map(str::to_owned).or_else(number).or(value.as_bool().map(|it| it.to_string()))
+}
+
+fn texts(list: &Yaml<'_>) -> Vec<String> {
+    list.as_sequence().into_iter().flatten().filter_map(text).collect()
+}
+
+fn is_true(map: &Yaml<'_>, key: &str) -> bool {
+    get(map, key)
+        .and_then(text)
+        .is_some_and(|it| matches!(&*it.to_lowercase(), "true" | "yes" | "on"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_read_as_people_write_it() {
+        let text = "\u{feff}lowercaseOutputName: no\r\nlowercaseOutputName: yes\r\nrules:\r\n\
+                    - &base {pattern: a, type: GAUGE}\r\n- {<<: *base, name: b}\r\n- pattern: '('";
+        let rules = Rules::parse(text).unwrap();
+        assert!(rules.has_lowercase_names && rules.skipped[0].starts_with("rule 3"));
+        assert_eq!(rules.list.iter().map(|it| it.kind).collect::<Vec<_>>(), [Kind::Gauge; 2]);
+        for empty in ["", "---\n", "{}", "# nothing"] {
+            assert_eq!(Rules::parse(empty).unwrap().list.len(), 1);
+        }
+    }
+
+    #[test]
+    fn a_protected_page_is_not_served_openly() {
+        let text = "httpServer: {authentication: {basic: {username: a, password: secret}}}";
+        assert!(Rules::parse(text).is_err_and(|why| !why.contains("secret")));
+    }
+}

@@ -1,0 +1,4 @@
+//! The servers of the ensemble: their state, leader transfer and reconfiguration.
+
+pub(super) mod changes;
+pub(super) mod list;

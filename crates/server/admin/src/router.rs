@@ -1,0 +1,101 @@
+//! The routes of the admin port, and the layers that a request passes.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::middleware::from_fn_with_state;
+use axum::{Extension, Router};
+use config::Config;
+use rbac::Capability::{Observe, Operate};
+use tracing::warn;
+
+use super::authorization::access::Access;
+use super::authorization::gate::{self, Gate};
+use super::authorization::routes::Requirement::{self, Authenticated, Client, Public};
+use super::authorization::routes::{Declaration, Routes};
+use super::commands::{self, dispatch};
+use super::context::Admin;
+use super::diagnostics::{health, load, log_level, metrics, ports, top_paths};
+use super::jmx::Exporter;
+use super::{backup, changes, console, members, sessions};
+
+/// All routes and commands of an admin port with this configuration, with `api` among them.
+pub fn admin_routes(config: &Config, api: Routes) -> Routes<impl Sized + use<>> {
+    let mut routes = routes(config, api);
+    let prefix = config.admin.command_url.trim_end_matches('/');
+    routes.declarations.extend(commands::table::ALL.iter().map(|command| Declaration {
+        method: command.method(),
+        path: format!("{prefix}/{}", command.names[0]),
+        requirement: command.requirement,
+    }));
+    routes
+}
+
+/// Commands are not among them, because their prefix may overlap any route.
+fn routes(config: &Config, api: Routes) -> Routes<Arc<Admin>> {
+    let observe = |operation| Requirement::Capability(Observe, operation);
+    let operate = |operation| Requirement::Capability(Operate, operation);
+    Routes::default()
+        .route("GET /livez", Public, health::live)
+        .route("GET /readyz", Public, health::ready)
+        .route(&format!("GET {}", net::Ports::ROUTE), Public, ports::get)
+        .route("GET /log_level", Authenticated, log_level::get)
+        .route("PUT /log_level", operate("logLevel"), log_level::put)
+        .route("GET /members", Authenticated, members::list::list)
+        .route("POST /members/reconfig", operate("reconfig"), members::changes::reconfig)
+        .route(
+            "POST /members/transfer-leader",
+            members::changes::TRANSFER,
+            members::changes::transfer_leader,
+        )
+        .route(&format!("GET {}", admin_types::query::ROUTE), observe("load"), load::get)
+        .route(
+            &format!("PUT {}", admin_types::slow::THRESHOLD_ROUTE),
+            operate("slowThreshold"),
+            load::put_threshold,
+        )
+        .route("GET /sessions", sessions::LIST, sessions::list)
+        .route("POST /sessions/close", sessions::CLOSE, sessions::close)
+        .route("GET /top_paths", observe("topPaths"), top_paths::top)
+        .route("GET /changes", Client, changes::get)
+        .merge(metrics_routes())
+        .merge(backup::routes::routes())
+        .merge(console::routes(config, api))
+}
+
+fn metrics_routes() -> Routes<Arc<Admin>> {
+    Routes::default().route("GET /metrics", Public, metrics::get)
+}
+
+/// The router of the admin port.
+pub(super) fn router(admin: Arc<Admin>, api: Routes) -> Router {
+    if let Some(warning) = &admin.server.config().admin.console.warning {
+        warn!("{warning}");
+    }
+    guarded(&admin, routes(admin.server.config(), api))
+        .route_layer(from_fn_with_state(admin.clone(), console::guard))
+        .fallback(dispatch::command)
+        .with_state(admin)
+}
+
+/// The router of the Prometheus provider's own port.
+pub(super) fn metrics_router(admin: Arc<Admin>) -> Router {
+    guarded(&admin, metrics_routes()).with_state(admin)
+}
+
+/// The router of the JMX exporter's port. The agent answers at every path.
+pub(super) fn jmx_router(admin: Arc<Admin>, exporter: Arc<Exporter>) -> Router {
+    let page = move |State(admin): State<Arc<Admin>>, Extension(access): Extension<Access>| async move {
+        exporter.answer(&admin, &access).await
+    };
+    let routes = Routes::default()
+        .route("GET /-/healthy", Public, async || "Exporter is Healthy.")
+        .route("GET /", Public, page.clone())
+        .route("GET /{*path}", Public, page);
+    guarded(&admin, routes).with_state(admin)
+}
+
+fn guarded(admin: &Arc<Admin>, routes: Routes<Arc<Admin>>) -> Router<Arc<Admin>> {
+    let state = Gate { admin: admin.clone(), declarations: routes.declarations.into() };
+    routes.router.route_layer(from_fn_with_state(state, gate::guard))
+}

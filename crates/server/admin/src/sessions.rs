@@ -1,0 +1,124 @@
+//! `GET /sessions` and `POST /sessions/close`
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Extension;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use peer::{Peer, SessionInfo};
+use proto::SessionId;
+use rbac::Capability::{Observe, Operate};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use server::control::ServerHandle;
+use tracing::info;
+
+use super::authorization::access::Access;
+use super::authorization::routes::Requirement;
+use super::context::Admin;
+use super::http::route_error::RouteError;
+
+pub(super) const LIST: Requirement = Requirement::Capability(Observe, "sessions");
+pub(super) const CLOSE: Requirement = Requirement::Capability(Operate, "closeSession");
+
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(15);
+/// A session as an object and as text.
+const SESSION_BYTES: usize = 1 << 10;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SessionQuery {
+    pub session: String,
+}
+
+impl SessionQuery {
+    pub fn id(&self) -> Result<SessionId, RouteError> {
+        let id = self.session.strip_prefix("0x").and_then(|hex| u64::from_str_radix(hex, 16).ok());
+        let invalid =
+            || RouteError::new(StatusCode::BAD_REQUEST, "session must be in hex, such as 0x1a2b");
+        Ok(SessionId(id.ok_or_else(invalid)?.cast_signed()))
+    }
+}
+
+/// All sessions of the ensemble. Only those that are connected here have an address.
+pub(super) async fn list(
+    State(admin): State<Arc<Admin>>,
+    Extension(access): Extension<Access>,
+) -> Response {
+    let (server, memory) = (admin.server.clone(), access.memory());
+    let work = move || {
+        let sessions = query(&server, Peer::sessions)?;
+        let reserved = memory.reserve(sessions.len() * SESSION_BYTES);
+        let _memory = reserved.map_err(|error| {
+            RouteError::new(StatusCode::SERVICE_UNAVAILABLE, error).with("code", "limit")
+        })?;
+        let addresses: BTreeMap<_, _> =
+            server.connections().into_iter().map(|it| (it.id, it.address)).collect();
+        let own_id = server
+            .config()
+            .ensemble
+            .my_id
+            .filter(|_| server.config().is_distributed())
+            .map_or(0, |id| id.0);
+        let row = |session: &SessionInfo| {
+            let address = session.conn.and_then(|conn| addresses.get(&conn));
+            json!({
+                "session": session.id.to_string(),
+                "timeout_ms": session.timeout_ms,
+                "local": session.is_local,
+                "ephemerals": server.tree().ephemeral_count_of(session.id),
+                "server": address.map(|_| own_id),
+                "address": address.map(|it| SocketAddr::new(it.ip().to_canonical(), it.port()).to_string()),
+            })
+        };
+        Ok(json!({ "sessions": sessions.iter().map(row).collect::<Value>() }))
+    };
+    admin.commands.answer(&access, work).await
+}
+
+/// Answers when this server has applied the end of the session.
+pub(super) async fn close(
+    State(admin): State<Arc<Admin>>,
+    Extension(access): Extension<Access>,
+    wanted: Result<Query<SessionQuery>, QueryRejection>,
+) -> Response {
+    let (server, address) = (admin.server.clone(), access.address());
+    let work = move || {
+        let session =
+            wanted.map_err(|error| RouteError::new(StatusCode::BAD_REQUEST, error))?.id()?;
+        if !query(&server, move |peer| peer.has_session(session))? {
+            let text = format!("there is no session {session}; it may have ended");
+            return Err(RouteError::new(StatusCode::NOT_FOUND, text).with("code", "no_session"));
+        }
+        let ephemerals = server.tree().ephemeral_count_of(session);
+        info!("Closing session {session}, as requested by {address}");
+        server.close_session(session);
+        // Between two leaders a server forgets its sessions for a moment.
+        let is_gone =
+            move |peer: &Peer| (peer.has_leader() && !peer.has_session(session)).then_some(());
+        let unknown = || {
+            RouteError::new(
+                StatusCode::SERVICE_UNAVAILABLE,
+                "the session may not be closed, because the leader has not answered; try again",
+            )
+        };
+        server.poll_core(CLOSE_TIMEOUT, is_gone).ok_or_else(unknown)?;
+        Ok(json!({ "session": session.to_string(), "ephemerals": ephemerals }))
+    };
+    admin.commands.answer(&access, work).await
+}
+
+fn query<T: Send + 'static>(
+    server: &ServerHandle,
+    query: impl FnOnce(&Peer) -> T + Send + 'static,
+) -> Result<T, RouteError> {
+    let answer = server.query_core(|peer| peer.has_leader().then(|| query(peer))).flatten();
+    answer.ok_or_else(|| {
+        RouteError::new(StatusCode::SERVICE_UNAVAILABLE, "this server has no leader")
+    })
+}

@@ -1,0 +1,88 @@
+//! What the server decides about a caller of the admin port: its password, its capabilities and its
+//! share of the memory. The client port uses the same policy and the same counts of wrong passwords.
+
+use std::time::Duration;
+
+use history::Account;
+use proto::{AclList, Id};
+use rbac::{Capability, Login};
+use tree::NodeId;
+
+use super::ServerHandle;
+use crate::access::{AccessLog, Denial, Grant, Interface, Principal, TooManyAttempts, Verdict};
+use crate::memory::{self, Holder};
+use crate::status::State;
+
+impl ServerHandle {
+    /// Compares a login with the stored passwords of its user. It never waits for a hash.
+    pub fn check_password(&self, caller: Principal<'_>, login: &Login) -> Verdict {
+        self.shared.password_checks.check(&self.rules().access.table(), login, caller.source())
+    }
+
+    /// Counts the caller's digest login, and returns how long its request must wait after wrong
+    /// passwords. `is_right` is the verdict for a stored user, if access control is enabled.
+    pub fn throttle_login(
+        &self,
+        caller: Principal<'_>,
+        is_right: Option<bool>,
+    ) -> Result<Duration, TooManyAttempts> {
+        let Some(digest) = caller.ids.iter().find(|id| id.scheme() == "digest").map(Id::text)
+        else {
+            return Ok(Duration::ZERO);
+        };
+        let passwords = &self.shared.passwords;
+        let now_us = self.clock().monotonic_us();
+        let ready_us = match is_right {
+            Some(is_right) => passwords.attempt_of_user(caller, digest, is_right, now_us)?,
+            None => match self.shared.policy.is_right_password(digest, self.root_acl().as_ref()) {
+                Some(is_right) => passwords.attempt(caller, digest, is_right, now_us)?,
+                None => now_us,
+            },
+        };
+        let wait_us = ready_us - self.clock().monotonic_us();
+        Ok(Duration::from_micros(u64::try_from(wait_us).unwrap_or(0)))
+    }
+
+    /// Requires the authentication that the server requires of clients.
+    pub fn authenticate(&self, caller: Principal<'_>) -> Result<(), Denial> {
+        self.shared.policy.authenticate(caller)
+    }
+
+    /// Decides by the present ACL of `/` whether the caller has a capability. It logs nothing.
+    pub fn authorize(
+        &self,
+        caller: Principal<'_>,
+        capability: Capability,
+        interface: Interface,
+    ) -> Result<Grant, Denial> {
+        self.shared.policy.authorize(caller, capability, interface, self.root_acl().as_ref())
+    }
+
+    /// Whether everybody has all permissions on `/`.
+    pub fn is_root_open(&self) -> bool {
+        self.root_acl().is_some_and(|acl| self.shared.policy.is_root_open(&acl))
+    }
+
+    /// Where each use and each refusal of a capability is recorded.
+    pub fn access_log(&self) -> &AccessLog {
+        &self.shared.access_log
+    }
+
+    /// The account for all that the caller's requests hold. Only administrators may take room from
+    /// the writes of clients, and not if everybody is one.
+    pub fn memory_account(&self, caller: Principal<'_>, grant: Option<Grant>) -> Account {
+        let holder = match grant {
+            Some(Grant::SuperUser | Grant::Role | Grant::RootAcl | Grant::OwnMachine) => {
+                Holder::Administrator
+            }
+            Some(Grant::OpenRoot) | None => Holder::Address(caller.source().network),
+        };
+        memory::account(self.shared.clone(), holder)
+    }
+
+    /// `None` while the data is loaded: the tree is empty then, and its root open to everyone.
+    fn root_acl(&self) -> Option<AclList> {
+        let is_loaded = self.status().state() != State::Starting;
+        is_loaded.then(|| self.tree().node(NodeId::ROOT).acl().clone())
+    }
+}

@@ -1,0 +1,131 @@
+//! The server as a member of an ensemble: its role, leader transfers and reconfiguration.
+
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use peer::{Input, Reconfigure};
+use proto::{ErrorCode, Id, Reconfig, ServerId};
+use tracing::info;
+use zab::leader::LearnerView;
+use zab::{Epoch, ServerState, ZabState, member};
+
+use crate::control::ServerHandle;
+
+/// How long a stop waits for the leader transfer: a little more than the leader's own limits.
+const STOP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A copy of an ensemble member's state, for monitoring.
+#[derive(Debug)]
+pub struct MemberView {
+    pub state: ServerState,
+    pub zab_state: ZabState,
+    /// The epoch of its history.
+    pub epoch: Epoch,
+    /// Whether its data is trusted, so that it may vote.
+    pub is_trusted: bool,
+    /// The current leader, which may be this server.
+    pub leader: Option<ServerId>,
+    /// `None` unless this server is the leader or an observer master.
+    pub learners: Option<Vec<LearnerView>>,
+    /// `None` unless this server is the leader.
+    pub leading: Option<LeadingView>,
+}
+
+/// The state that only a leader has.
+#[derive(Debug)]
+pub struct LeadingView {
+    pub pending_syncs: usize,
+    pub started_ms: i64,
+    /// How many transactions each other voter lacks.
+    pub lags: Vec<(ServerId, i64)>,
+}
+
+impl ServerHandle {
+    /// The member state; `None` for a standalone server and in read-only mode, where Java also
+    /// behaves as one (`ReadOnlyZooKeeperServer`).
+    pub fn member(&self) -> Option<MemberView> {
+        let config = self.config();
+        if !config.is_distributed() || self.status().is_read_only() {
+            return None;
+        }
+        let me = config.ensemble.my_id.map(|id| ServerId(id.0));
+        self.query_core(move |peer| {
+            let member = peer.member()?;
+            let leading = member.leader().map(|leader| LeadingView {
+                pending_syncs: leader.pending_syncs(),
+                started_ms: leader.started_ms(),
+                lags: leader.lags().collect(),
+            });
+            let of_leader = member.leader().map(|leader| leader.learner_views().collect());
+            let of_follower = || Some(member.observer_master()?.observer_views().collect());
+            Some(MemberView {
+                learners: of_leader.or_else(of_follower),
+                state: member.state(),
+                zab_state: member.zab_state(),
+                epoch: member.current_epoch(),
+                is_trusted: member.is_trusted(),
+                leader: match &leading {
+                    Some(_) => me,
+                    None => member.learner().map(|(_, leader)| leader),
+                },
+                leading,
+            })
+        })?
+    }
+
+    /// Asks the leader to hand over to `target` or to a voter of its choice, and does not wait.
+    pub fn request_transfer(&self, target: Option<ServerId>) {
+        self.post(Input::Member(member::Input::Transfer { target, is_leaving: false }));
+    }
+
+    /// Lets a follower take over if this server leads. It takes no other role afterwards.
+    pub(crate) fn hand_over_before_stop(&self) {
+        if self.member().is_none_or(|member| member.leading.is_none()) {
+            return;
+        }
+        self.post(Input::Member(member::Input::Transfer { target: None, is_leaving: true }));
+        let failure = self.poll_core(STOP_TIMEOUT, |peer| {
+            let member = peer.member()?;
+            (!member.is_transferring()).then(|| member.leader().and(member.transfer_failure()))
+        });
+        if let Some(Some(why)) = failure {
+            info!("Stopping without a leader transfer: {why}");
+        }
+    }
+
+    /// Changes the server list as a client with `ids` would. `None` if there is no outcome in time.
+    pub fn reconfigure(
+        &self,
+        change: Reconfig<'static>,
+        ids: &[Id],
+        timeout: Duration,
+    ) -> Option<ErrorCode> {
+        static LAST_TOKEN: AtomicU64 = AtomicU64::new(0);
+        let token = LAST_TOKEN.fetch_add(1, Relaxed);
+        self.post(Input::Reconfigure(Box::new(Reconfigure { token, change, ids: ids.into() })));
+        self.poll_core(timeout, move |peer| peer.reconfigure_outcome(token))
+    }
+
+    /// The lines of `mntr` that follow the version.
+    pub fn role(&self) -> Vec<(&'static str, String)> {
+        let mut role = vec![("server_state", self.status().mode().name().to_owned())];
+        let Some(member) = self.member() else { return role };
+        role.push(("peer_state", member.text()));
+        if member.state == ServerState::Observing {
+            role.push(("observer_master_id", self.status().learner_master().to_string()));
+        }
+        role
+    }
+}
+
+impl MemberView {
+    /// `leading - broadcast` and the like (`QuorumPeer.getDetailedPeerState`).
+    fn text(&self) -> String {
+        let state = format!("{:?}", self.state).to_ascii_lowercase();
+        match self.zab_state {
+            ZabState::Election => state,
+            zab_state => format!("{state} - {zab_state}"),
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Finds the client ports of the other members, which the server list need not have.
+
+use std::sync::Arc;
+
+use config::Member;
+use tls::rustls::ClientConfig;
+
+use crate::control::ServerHandle;
+
+/// Where a member of the ensemble serves clients.
+#[derive(Debug, Clone)]
+pub struct MemberPort {
+    /// `myid`; 0 for a standalone server.
+    pub id: i64,
+    /// Whether it is this server.
+    pub is_own: bool,
+    /// A name or an address.
+    pub host: String,
+    /// `None` if it is not known.
+    pub port: Option<u16>,
+    /// For a secure port, with this server's own certificate.
+    pub tls: Option<Arc<ClientConfig>>,
+}
+
+impl ServerHandle {
+    /// The client ports of all members, or of the standalone server. It waits for the core.
+    pub fn member_ports(&self) -> Vec<MemberPort> {
+        let config = self.config();
+        let own_port = u16::try_from(self.client_port()).ok();
+        if !config.is_distributed() {
+            let bound = config.listeners.plain.as_ref().and_then(|it| it.host.as_deref());
+            let host =
+                bound.filter(|host| !net::is_wildcard(host)).unwrap_or("localhost").to_owned();
+            return vec![MemberPort { id: 0, is_own: true, host, port: own_port, tls: None }];
+        }
+        let describe = |member: &Member| {
+            let (host, port) = client_address(self, member);
+            let is_own = Some(member.id) == config.ensemble.my_id;
+            let port = if is_own { own_port } else { port.or_else(|| usual_port(self, host)) };
+            let (port, listed_secure_port) = by_protocol(self, port);
+            let secure_port = listed_secure_port
+                .or_else(|| usual_secure_port(self, host))
+                .filter(|_| port.is_none());
+            let (secure_port, tls) =
+                secure_port.and_then(|it| Some((it, self.member_tls().ok()?))).unzip();
+            MemberPort {
+                id: member.id.0,
+                is_own,
+                host: host.to_owned(),
+                port: port.or(secure_port),
+                tls,
+            }
+        };
+        self.status().members().members.values().map(describe).collect()
+    }
+}
+
+/// The host of a member's client port, and that port if it is listed or was announced.
+pub(super) fn client_address<'a>(
+    server: &ServerHandle,
+    member: &'a Member,
+) -> (&'a str, Option<u16>) {
+    let id = member.id;
+    let peer_host = member.addresses.first().map_or("", |address| &address.host);
+    let listed_host = member.client.as_ref().and_then(|client| client.host.as_deref());
+    let host = listed_host.filter(|host| !net::is_wildcard(host)).unwrap_or(peer_host);
+    let announced = || server.query_core(move |peer| peer.member()?.client_port_of(id)).flatten();
+    (host, member.client.as_ref().map(|client| client.port).or_else(announced))
+}
+
+/// A member's `clientPort` as a plain port or as a TLS port. With `oxkeeper.tls.dir`, it accepts TLS
+/// from the moment that servers connect with TLS, and may accept nothing else.
+pub(super) fn by_protocol(server: &ServerHandle, port: Option<u16>) -> (Option<u16>, Option<u16>) {
+    let config = server.config();
+    let prefers_tls = config.listeners.is_unified_with_tls_dir && config.ensemble.tls.enabled;
+    if config.listeners.is_client_port_secure || prefers_tls { (None, port) } else { (port, None) }
+}
+
+/// Servers on different hosts mostly use the same `clientPort`.
+pub(super) fn usual_port(server: &ServerHandle, host: &str) -> Option<u16> {
+    u16::try_from(server.client_port()).ok().filter(|_| !is_shared(server, host))
+}
+
+pub(super) fn usual_secure_port(server: &ServerHandle, host: &str) -> Option<u16> {
+    u16::try_from(server.secure_client_port()).ok().filter(|_| !is_shared(server, host))
+}
+
+fn is_shared(server: &ServerHandle, host: &str) -> bool {
+    let list = server.status().members();
+    let addresses = list.members.values().flat_map(|member| &member.addresses);
+    addresses.filter(|address| address.host == host).count() > 1
+}

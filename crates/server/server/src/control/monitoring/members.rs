@@ -1,0 +1,206 @@
+//! Asks every server of the list what it says about itself in `srvr`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
+
+use config::{Member, Membership};
+use net::{Srvr, WordError};
+use proto::{ServerId, Zxid};
+use zab::{ServerState, ZabState};
+
+use super::counters::{self, Counters};
+use super::member_ports::{by_protocol, client_address, usual_port, usual_secure_port};
+use crate::control::{MemberView, ServerHandle};
+
+pub(crate) const ASK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The servers of the list as they were found at one moment.
+pub struct Survey {
+    pub list: Arc<Membership>,
+    /// The established leader, or else a server that says that it leads.
+    pub leader: Option<ServerId>,
+    /// A report for each server of `list`. A standalone server has none.
+    pub reports: BTreeMap<ServerId, MemberReport>,
+}
+
+/// What is known about a server.
+pub struct MemberReport {
+    pub role: MemberRole,
+    pub zxid: Option<Zxid>,
+    pub version: Option<String>,
+    /// Why the server could not be asked.
+    pub problem: Option<String>,
+    pub counters: Option<Counters>,
+}
+
+/// What a server is doing, as far as another one can tell.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MemberRole {
+    Leader,
+    Follower,
+    Observer,
+    Standalone,
+    Looking,
+    Unreachable,
+    Unknown,
+}
+
+impl MemberRole {
+    pub fn name(self) -> &'static str {
+        match self {
+            MemberRole::Leader => "leader",
+            MemberRole::Follower => "follower",
+            MemberRole::Observer => "observer",
+            MemberRole::Standalone => "standalone",
+            MemberRole::Looking => "looking",
+            MemberRole::Unreachable => "unreachable",
+            MemberRole::Unknown => "unknown",
+        }
+    }
+}
+
+impl MemberReport {
+    /// Whether the server is Oxkeeper and not Java; `None` if it has not told its version.
+    pub fn is_oxkeeper(&self) -> Option<bool> {
+        self.version.as_deref().map(is_oxkeeper)
+    }
+}
+
+/// How much a listing has of each server.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Detail {
+    Roles,
+    Counters,
+}
+
+impl ServerHandle {
+    /// Asks all members at once, and waits for them.
+    pub fn survey(&self, detail: Detail) -> Survey {
+        let config = self.config();
+        let list = self.status().members();
+        let view = self.member();
+        let report = |member: &Member| {
+            if Some(member.id) == config.ensemble.my_id {
+                own_report(self, view.as_ref(), detail)
+            } else {
+                ask(self, member, view.as_ref(), detail)
+            }
+        };
+        let listed = list.members.values().filter(|_| config.is_distributed());
+        let reports: BTreeMap<ServerId, MemberReport> = thread::scope(|scope| {
+            let asking: Vec<_> =
+                listed.map(|member| scope.spawn(move || (member.id, report(member)))).collect();
+            asking.into_iter().filter_map(|thread| thread.join().ok()).collect()
+        });
+        let leading = reports.iter().find(|(_, report)| report.role == MemberRole::Leader);
+        let established = view.as_ref().filter(|view| view.zab_state == ZabState::Broadcast);
+        let leader = established.and_then(|view| view.leader).or(leading.map(|(id, _)| *id));
+        Survey { list, leader, reports }
+    }
+
+    /// What a standalone server says about itself.
+    pub fn standalone_report(&self, detail: Detail) -> MemberReport {
+        own_report(self, None, detail)
+    }
+}
+
+fn is_oxkeeper(version: &str) -> bool {
+    version.contains("oxkeeper")
+}
+
+fn own_report(server: &ServerHandle, view: Option<&MemberView>, detail: Detail) -> MemberReport {
+    let role = match view.filter(|view| view.zab_state == ZabState::Broadcast).map(|it| it.state) {
+        _ if !server.config().is_distributed() => MemberRole::Standalone,
+        Some(ServerState::Leading) => MemberRole::Leader,
+        Some(ServerState::Following) => MemberRole::Follower,
+        Some(ServerState::Observing) => MemberRole::Observer,
+        Some(ServerState::Looking) | None => MemberRole::Looking,
+    };
+    let (zxid, version) = (server.tree().last_processed(), short(&server.version().full()));
+    let counters = (detail == Detail::Counters).then(|| Counters::read(server));
+    MemberReport { role, zxid: Some(zxid), version: Some(version), problem: None, counters }
+}
+
+fn short(version: &str) -> String {
+    version.split(',').next().unwrap_or_default().chars().take(100).collect()
+}
+
+/// Java may reset a connection that has unread bytes, so only Oxkeeper is asked for its counters.
+fn ask_srvr(
+    ask: impl Fn(&str) -> Result<String, WordError>,
+    detail: Detail,
+) -> Result<String, String> {
+    let plain = ask("srvr").map_err(|error| error.to_string())?;
+    if detail == Detail::Roles || !is_oxkeeper(&plain) {
+        return Ok(plain);
+    }
+    Ok(ask(&format!("srvr{}", counters::ARGUMENT.escape_ascii())).unwrap_or(plain))
+}
+
+fn ask(
+    server: &ServerHandle,
+    member: &Member,
+    view: Option<&MemberView>,
+    detail: Detail,
+) -> MemberReport {
+    let (id, (host, port)) = (member.id, client_address(server, member));
+    let (plain_port, secure_port) = by_protocol(server, port.or_else(|| usual_port(server, host)));
+    let answer = match (plain_port, secure_port.or_else(|| usual_secure_port(server, host))) {
+        (Some(port), _) => ask_srvr(|word| net::ask_word(host, port, word, ASK_TIMEOUT), detail),
+        (None, Some(port)) => {
+            server.member_tls().map_err(|error| error.to_string()).and_then(|tls| {
+                ask_srvr(
+                    |word| net::ask_word_tls(host, port, word, ASK_TIMEOUT, tls.clone()),
+                    detail,
+                )
+            })
+        }
+        (None, None) => Err("its client port is not in the server list".to_owned()),
+    };
+    let mut report = match answer {
+        Ok(text) => parse(&text),
+        Err(problem) => {
+            let role = if port.is_some() { MemberRole::Unreachable } else { MemberRole::Unknown };
+            MemberReport { role, zxid: None, version: None, problem: Some(problem), counters: None }
+        }
+    };
+    // What the quorum connections show counts when the client port tells nothing.
+    if let Some(view) =
+        view.filter(|it| it.zab_state == ZabState::Broadcast && report.zxid.is_none())
+    {
+        let learner = view.learners.iter().flatten().find(|it| it.server == id && it.is_synced);
+        report.role = match learner {
+            _ if view.leader == Some(id) => MemberRole::Leader,
+            // A connection outlives its server for a moment, unless the host has refused.
+            Some(learner) if learner.is_follower => MemberRole::Follower,
+            Some(_) => MemberRole::Observer,
+            None if view.leading.is_some() && report.role == MemberRole::Unknown => {
+                MemberRole::Unreachable
+            }
+            None => report.role,
+        };
+    }
+    report
+}
+
+fn parse(text: &str) -> MemberReport {
+    let srvr = Srvr(text);
+    let role = match srvr.mode() {
+        Some("leader") => MemberRole::Leader,
+        Some("follower") => MemberRole::Follower,
+        Some("observer") => MemberRole::Observer,
+        Some("standalone") => MemberRole::Standalone,
+        Some("read-only") => MemberRole::Looking,
+        _ if text.contains("not currently serving") => MemberRole::Looking,
+        _ => MemberRole::Unknown,
+    };
+    MemberReport {
+        role,
+        zxid: srvr.zxid().map(Zxid),
+        version: srvr.version().map(short),
+        problem: None,
+        counters: Counters::parse(text),
+    }
+}

@@ -1,0 +1,40 @@
+//! The ports of this server, by which a command that knows one of them finds the others.
+
+use std::sync::LazyLock;
+
+use net::{Port, Ports};
+
+use crate::control::ServerHandle;
+
+/// Tells this process from every other one.
+pub static PROCESS_ID: LazyLock<Option<u64>> = LazyLock::new(|| getrandom::u64().ok());
+
+impl ServerHandle {
+    /// The answer of `GET /ports`, and of `srvr` with the argument that asks for the ports.
+    pub fn ports_line(&self) -> String {
+        let (config, listeners) = (self.config(), &self.config().listeners);
+        let port = |number: i32, host: Option<&str>| {
+            let is_bound = |host: &&str| !net::is_wildcard(host);
+            let number = u16::try_from(number).ok().filter(|number| *number > 0)?;
+            Some(Port { host: host.filter(is_bound).map(str::to_owned), number })
+        };
+        let [plain, secure] = [&listeners.plain, &listeners.secure]
+            .map(|listener| listener.as_ref().and_then(|listener| listener.host.as_deref()));
+        let admin = port(self.admin_port().into(), Some(&config.admin.address));
+        let ports = Ports {
+            process: format!("{:016x}", PROCESS_ID.unwrap_or_else(|| std::process::id().into())),
+            id: config.ensemble.my_id.map(|id| id.0),
+            is_observer: config.ensemble.role == config::Role::Observer,
+            client: port(self.client_port(), plain),
+            secure_client: port(self.secure_client_port(), secure),
+            http: admin.clone().filter(|_| !config.admin.force_https),
+            has_equal_digest: self
+                .status()
+                .is_serving()
+                .then(|| self.tree().digest_matches())
+                .flatten(),
+            https: admin.filter(|_| config.admin.has_https()),
+        };
+        ports.to_string()
+    }
+}

@@ -1,0 +1,129 @@
+//! The server's memory by class, and the shares of `oxkeeper.memoryLimit` that follow from it.
+
+mod requests;
+
+use std::collections::HashMap;
+use std::sync::Mutex;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+
+use net::LogRateLimiter;
+use tree::{DataTree, WatchMemory, Watches};
+
+pub(crate) use self::requests::{Holder, account};
+
+/// However large the tree is, watches and buffers may each use this fraction of the limit. Clients
+/// can then still read, wait for locks and delete.
+const CLIENT_MIN_DIVISOR: usize = 16;
+/// Buffers always have room for a few requests of the largest size.
+const BUFFERS_MIN_BYTES: usize = 8 << 20;
+
+/// The memory of one or more connections, bytes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct ConnectionMemory {
+    /// Their state and incomplete requests.
+    pub(crate) connections: usize,
+    /// Their unsent replies and events.
+    pub(crate) unsent: usize,
+}
+
+/// Estimates in bytes, each published by the threads that change it.
+#[derive(Debug, Default)]
+pub(crate) struct MemoryUsage {
+    limit: Option<usize>,
+    tree: AtomicUsize,
+    watches: AtomicUsize,
+    connections: AtomicUsize,
+    unsent: AtomicUsize,
+    /// What requests of the admin port hold. The sums change only under the lock of `holders`.
+    holders: Mutex<HashMap<Holder, usize>>,
+    administrators: AtomicUsize,
+    other_callers: AtomicUsize,
+    /// A refused client tries again at once.
+    pub(crate) refusal_log: LogRateLimiter,
+}
+
+impl MemoryUsage {
+    pub(crate) fn new(limit: Option<usize>) -> Self {
+        MemoryUsage { limit, ..MemoryUsage::default() }
+    }
+
+    pub(crate) fn limit(&self) -> Option<usize> {
+        self.limit
+    }
+
+    pub(crate) fn reserved(&self) -> usize {
+        crate::settings::reserved_memory_bytes(self.limit)
+    }
+
+    /// See [`peer::first_change_bytes`].
+    pub(crate) fn first_changes(&self, tree: &DataTree) -> usize {
+        self.limit.map_or(0, |limit| peer::first_change_bytes(tree, limit))
+    }
+
+    pub(crate) fn connections(&self) -> ConnectionMemory {
+        let (connections, unsent) = (self.connections.load(Relaxed), self.unsent.load(Relaxed));
+        ConnectionMemory { connections, unsent }
+    }
+
+    /// What the requests of the admin port hold.
+    pub(crate) fn requests(&self) -> usize {
+        self.administrators.load(Relaxed) + self.other_callers.load(Relaxed)
+    }
+
+    /// What the tree and the clients leave, and at least a sixteenth of the limit.
+    pub(crate) fn left(&self) -> usize {
+        self.share(self.watches.load(Relaxed) + self.buffers())
+    }
+
+    /// Everything that takes room from writes and that the peer cannot count itself.
+    pub(crate) fn outside_peer(&self) -> usize {
+        let clients = self.watches.load(Relaxed) + self.buffers();
+        self.reserved() + clients + self.administrators.load(Relaxed)
+    }
+
+    pub(crate) fn update_tree(&self, tree: &DataTree) {
+        self.tree.store(tree.memory_bytes() + self.first_changes(tree), Relaxed);
+    }
+
+    /// Also gives the tables their current share.
+    pub(crate) fn update_watches(&self, watches: &mut Watches) {
+        self.watches.store(watches.memory_bytes(), Relaxed);
+        watches.set_memory(self.watch_memory());
+    }
+
+    /// Whether [`Watches::evict`] may have something to do.
+    pub(crate) fn are_watches_crowded(&self) -> bool {
+        self.watches.load(Relaxed) > self.watch_memory().crowded_bytes()
+    }
+
+    /// Large sets of watches leave a quarter of the free memory to writes.
+    fn watch_memory(&self) -> WatchMemory {
+        let left = self.share(self.buffers());
+        let margin = self.limit.unwrap_or(0) / CLIENT_MIN_DIVISOR / 2;
+        WatchMemory { share: left - left / 4, headroom: left / 4, max: left + margin }
+    }
+
+    /// Replaces what an I/O thread has published before.
+    pub(crate) fn update_connections(&self, old: ConnectionMemory, new: ConnectionMemory) {
+        self.connections.fetch_add(new.connections.wrapping_sub(old.connections), Relaxed);
+        self.unsent.fetch_add(new.unsent.wrapping_sub(old.unsent), Relaxed);
+    }
+
+    /// By how much the connections and `more` bytes exceed their share.
+    pub(crate) fn buffer_excess(&self, more: usize) -> usize {
+        let share = self.share(self.watches.load(Relaxed)).max(BUFFERS_MIN_BYTES);
+        (self.buffers() + more).saturating_sub(share)
+    }
+
+    fn buffers(&self) -> usize {
+        self.connections.load(Relaxed) + self.unsent.load(Relaxed)
+    }
+
+    /// What the tree and `others` leave.
+    fn share(&self, others: usize) -> usize {
+        let Some(limit) = self.limit else { return usize::MAX };
+        let used = self.reserved() + self.tree.load(Relaxed) + others;
+        limit.saturating_sub(used).max(limit / CLIENT_MIN_DIVISOR)
+    }
+}
