@@ -1,9 +1,11 @@
 //! What all I/O threads share, and how other threads reach them.
 
-use std::sync::atomic::{AtomicI32, AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicI32, AtomicUsize};
 use std::{fmt, io};
 
 use mio::Poll;
+use net::LogRateLimiter;
 use peer::IoBatch;
 use queues::Mailbox;
 use quorum_net::{Reactor, ReadHalf};
@@ -12,9 +14,10 @@ use tree::{DataTree, Watches};
 use super::auth::sasl_config::ClientSasl;
 use super::connection::four_letter::FourLetterRequest;
 use super::io::inbox::{IoInbox, IoMessage};
-use super::tenants::Tenants;
+use super::observe::load_report::LoadReports;
 use super::tls::config::ClientTls;
 use super::watch_replay::WatchReplay;
+use crate::limits::tenants::TenantLimits;
 use crate::limits::{ConnectionLimits, ConnectionThrottle};
 use crate::observe::metrics::CoreRound;
 use crate::observe::path_stats::PathStats;
@@ -31,7 +34,10 @@ pub(crate) struct Clients {
     pub(crate) connections: ConnectionLimits,
     pub(crate) throttle: ConnectionThrottle,
     pub(crate) path_stats: Option<PathStats>,
-    pub(super) tenants: Tenants,
+    pub(super) tenant_limits: TenantLimits,
+    pub(super) load: LoadReports,
+    /// Limits the log lines about refused requests, which clients repeat at once.
+    pub(super) refusal_log: LogRateLimiter,
     pub(crate) watch_replay: Option<WatchReplay>,
     pub(crate) tls: Option<ClientTls>,
     pub(crate) sasl: Option<ClientSasl>,
@@ -62,7 +68,9 @@ impl Clients {
             ),
             throttle: ConnectionThrottle::new(config.connection_throttle.clone(), now_ms, seed),
             path_stats: config.path_stats.clone().map(PathStats::new),
-            tenants: Tenants::default(),
+            tenant_limits: TenantLimits::default(),
+            load: LoadReports::default(),
+            refusal_log: LogRateLimiter::default(),
             watch_replay: config.extensions.watch_replay.then(WatchReplay::default),
             tls,
             sasl,
@@ -107,11 +115,11 @@ impl ClientSink for Clients {
     }
 
     fn are_limits_outdated(&self, tree: &DataTree) -> bool {
-        self.tenants.limits.is_outdated(tree)
+        self.tenant_limits.is_outdated(tree)
     }
 
     fn reload_limits(&self, tree: &mut DataTree, watches: &mut Watches) {
-        self.tenants.limits.reload(tree, watches);
+        self.tenant_limits.reload(tree, watches);
         self.broadcast(|| IoMessage::LimitsChanged);
     }
 }

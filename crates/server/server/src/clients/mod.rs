@@ -8,13 +8,13 @@
 //! core has sent, so that a watch event precedes the data it announces.
 
 pub(crate) mod auth;
+mod authorization;
 mod connection;
 mod context;
 mod io;
 mod observe;
 mod ports;
 mod requests;
-mod tenants;
 pub(crate) mod tls;
 pub(crate) mod watch_replay;
 
@@ -24,5 +24,5 @@ pub use connection::info::{ConnInfo, ConnStats, NO_OPERATION};
 pub(crate) use context::Clients;
 pub(crate) use io::inbox::IoMessage;
 pub(crate) use io::thread::IoThread;
+pub(crate) use observe::load_report::{load_report, serve_load_reports};
 pub(crate) use ports::open::{ClientPorts, rebind, report_unapplied_ports};
-pub(crate) use tenants::{load_report, serve_load_reports};

@@ -9,12 +9,14 @@ use proto::{Id, SessionId};
 
 use super::info::{ConnInfo, ConnStats};
 use crate::access::{Origin, Principal};
+use crate::clients::authorization::PendingAdministration;
 use crate::clients::io::send_buffer::SendBuffer;
+use crate::clients::observe::accounting::ConnLoad;
 use crate::clients::observe::timing::ConnTiming;
-use crate::clients::tenants::ConnTenant;
 use crate::clients::tls::session::TlsSession;
 use crate::clients::watch_replay::ConnReplay;
 use crate::limits::InFlight;
+use crate::limits::tenants::ConnLimits;
 use crate::memory::ConnectionMemory;
 
 /// Backpressure: a connection with more unsent bytes than this is not read from.
@@ -111,7 +113,10 @@ pub(in crate::clients) struct Conn {
     pub(in crate::clients) in_flight: InFlight,
     pub(in crate::clients) replay: ConnReplay,
     pub(in crate::clients) stats: ConnStats,
-    pub(in crate::clients) tenant: ConnTenant,
+    pub(in crate::clients) load: ConnLoad,
+    pub(in crate::clients) tenant_limits: Option<Box<ConnLimits>>,
+    pub(in crate::clients) administration: PendingAdministration,
+    pub(in crate::clients) backlog_bytes: usize,
     pub(in crate::clients) timing: ConnTiming,
 }
 
@@ -183,7 +188,10 @@ impl Conn {
             in_flight: InFlight::default(),
             replay: ConnReplay::default(),
             stats: ConnStats::new(),
-            tenant: ConnTenant::default(),
+            load: ConnLoad::default(),
+            tenant_limits: None,
+            administration: PendingAdministration::default(),
+            backlog_bytes: 0,
             timing: ConnTiming::new(now_ms * 1000),
         }
     }

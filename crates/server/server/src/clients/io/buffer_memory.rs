@@ -38,7 +38,7 @@ impl BufferMemory {
     pub(in crate::clients) fn update(&mut self, conn: &mut Conn) {
         let fixed = CONNECTION_BYTES + conn.tls.as_ref().map_or(0, |_| TLS_BYTES);
         let now = ConnectionMemory {
-            connections: fixed + conn.inbound.capacity() + conn.tenant.backlog_bytes,
+            connections: fixed + conn.inbound.capacity() + conn.backlog_bytes,
             unsent: conn.out.owned_bytes(),
         };
         self.release(conn);

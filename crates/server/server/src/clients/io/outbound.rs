@@ -136,6 +136,8 @@ impl IoThread<'_> {
         let _ = conn.socket.shutdown(Shutdown::Both);
         self.clients.connections.leave(conn.ip());
         self.memory.release(&conn);
+        self.handler.delays.take(id);
+        self.handler.record_unanswered_change(&mut conn);
         self.handler.account_closed(&mut conn);
         self.handler.time_closed(&mut conn);
         self.handler.limits.closed(&conn.in_flight);

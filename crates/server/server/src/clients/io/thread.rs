@@ -22,13 +22,14 @@ use crate::clients::connection::expiry::Expiry;
 use crate::clients::connection::info::ConnInfo;
 use crate::clients::connection::state::{Conn, Phase};
 use crate::clients::context::Clients;
+use crate::clients::observe::accounting::ThreadLoad;
 use crate::clients::observe::audit::Audit;
 use crate::clients::observe::local_stats::LocalStats;
 use crate::clients::observe::timing::ThreadTiming;
 use crate::clients::ports::listener::{Acceptor, LISTEN, LISTENERS_MAX};
+use crate::clients::requests::delay::Delays;
 use crate::clients::requests::handler::RequestHandler;
 use crate::clients::requests::linearizable::Linearizable;
-use crate::clients::tenants::ThreadTenants;
 use crate::clients::tls::config::ListenerKind;
 use crate::clients::tls::session::TlsSession;
 use crate::limits::RequestLimits;
@@ -122,7 +123,9 @@ impl<'a> IoThread<'a> {
                 limits: RequestLimits::new(shared, clients.inboxes.len()),
                 audit: shared.config.audit.enabled.then(Audit::default),
                 timing: ThreadTiming::new(shared.config.is_distributed()),
-                tenants: ThreadTenants::default(),
+                load: ThreadLoad::default(),
+                tenant_table: None,
+                delays: Delays::default(),
                 linearizable: Linearizable::new(shared),
             },
             unchecked_logins: Vec::new(),
@@ -155,7 +158,8 @@ impl<'a> IoThread<'a> {
             self.wait(&mut events)?;
             self.handler.now_us = self.shared.clock.monotonic_us();
             self.quorum.polled(self.handler.now_us);
-            self.run_tenant_timers();
+            self.publish_load_if_due();
+            self.resume_delayed();
             self.take_messages();
             for event in &events {
                 let half_closed = event.is_read_closed() || event.is_error();
@@ -219,10 +223,11 @@ impl<'a> IoThread<'a> {
         let accept = self.acceptors.iter().filter_map(Acceptor::retry_ms).min();
         let stall_ms = i64::from(self.shared.config.request_throttle.stall_time_ms);
         let stall = (!self.handler.stalled.is_empty()).then(|| self.now_ms() + stall_ms);
-        let tenants = self.handler.tenants.next_ms();
+        let load = self.handler.load.next_ms();
+        let delay = self.handler.delays.next_ms();
         let handshake = self.handshake_deadlines.front().map(|(at_ms, _)| *at_ms);
         let next_ms =
-            [self.expiry.next_ms(), accept, stall, handshake, self.memory.check_ms, tenants]
+            [self.expiry.next_ms(), accept, stall, handshake, self.memory.check_ms, load, delay]
                 .into_iter()
                 .flatten()
                 .min()?;

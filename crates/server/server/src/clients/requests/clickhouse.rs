@@ -51,7 +51,7 @@ impl RequestHandler<'_> {
             Effects::Applied { descendants, .. } => self.account_removed(conn, descendants),
             Effects::LeaderLacksDialect => {
                 self.shared.metrics.count(Counter::ClickHouseRefusedWrites, 1);
-                if self.clients.tenants.refusal_log.should_log("dialect", "leader") {
+                if self.clients.refusal_log.should_log("dialect", "leader") {
                     warn!(
                         "A write of session {} from {} failed with UNIMPLEMENTED: the leader does \
                          not have ClickHouse's requests. Run every voter as Oxkeeper with \

@@ -1,7 +1,7 @@
 //! Routes each request: reads are answered here, the rest is forwarded to the core.
 
-use std::sync::MutexGuard;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, MutexGuard};
 
 use net::{FrameHead, next_frame};
 use peer::read::{self, WatchAccess};
@@ -10,19 +10,22 @@ use proto::jute::Reader;
 use proto::{ErrorCode, OpCode, ReplyHeader, RequestHeader, Zxid};
 use tree::{DataTree, Watches};
 
+use super::delay::Delays;
 use super::large_set_watches::may_be_large_set_watches;
 use super::linearizable::Linearizable;
 use crate::access::PASSWORD_POLL;
+use crate::clients::authorization::AdminRequest;
 use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::info::Answered;
 use crate::clients::connection::state::{Conn, Phase};
 use crate::clients::context::Clients;
 use crate::clients::io::turns::Turn;
+use crate::clients::observe::accounting::ThreadLoad;
 use crate::clients::observe::audit::Audit;
 use crate::clients::observe::local_stats::LocalStats;
 use crate::clients::observe::timing::ThreadTiming;
-use crate::clients::tenants::{Asked, ThreadTenants};
 use crate::limits::RequestLimits;
+use crate::limits::tenants::Table;
 use crate::observe::metrics::Counter;
 use crate::pipeline::CoreHandle;
 use crate::settings::SHARED_MIN_BYTES;
@@ -48,8 +51,19 @@ pub(in crate::clients) struct RequestHandler<'a> {
     /// With `audit.enable`.
     pub(in crate::clients) audit: Option<Audit>,
     pub(in crate::clients) timing: ThreadTiming,
-    pub(in crate::clients) tenants: ThreadTenants,
+    pub(in crate::clients) load: ThreadLoad,
+    /// The limits of tenants; `None` if there are none.
+    pub(in crate::clients) tenant_table: Option<Arc<Table>>,
+    pub(in crate::clients) delays: Delays,
     pub(in crate::clients) linearizable: Linearizable,
+}
+
+/// A request that has been taken from its frame.
+#[derive(Debug, Clone, Copy)]
+pub(in crate::clients) struct Asked<'a> {
+    pub(in crate::clients) xid: i32,
+    pub(in crate::clients) op: OpCode,
+    pub(in crate::clients) body: &'a [u8],
 }
 
 /// Why [`RequestHandler::advance`] returned.
@@ -204,6 +218,25 @@ impl RequestHandler<'_> {
         self.admit_request(conn, request, tree, |this, conn| {
             this.route(conn, request, frame.len(), admission, tree)
         })
+    }
+
+    /// Calls `proceed`, unless the request is refused or has to wait. It may be called again for
+    /// the same request.
+    #[inline]
+    fn admit_request(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: Option<&DataTree>,
+        proceed: impl Fn(&mut Self, &mut Conn) -> Taken,
+    ) -> Taken {
+        match (AdminRequest::of(request), tree) {
+            (None, _) => {
+                self.apply_limits(conn, request, tree).unwrap_or_else(|| proceed(self, conn))
+            }
+            (Some(_), None) => Taken::WantsTree,
+            (Some(kind), Some(tree)) => self.administer(conn, kind, request, tree, &proceed),
+        }
     }
 
     /// Answers or forwards a request that has been admitted.
@@ -363,6 +396,26 @@ impl RequestHandler<'_> {
         if let Some(stats) = &self.clients.path_stats {
             stats.asked(op, body, self.now_us);
         }
+    }
+
+    /// Answers with an error. The connection has nothing with the core, so replies stay in order.
+    pub(in crate::clients) fn refuse_request(
+        &mut self,
+        conn: &mut Conn,
+        request: Asked<'_>,
+        tree: &DataTree,
+        err: ErrorCode,
+    ) -> Taken {
+        let (Asked { xid, op, body }, zxid) = (request, tree.last_processed());
+        if let Some(audit) = &mut self.audit {
+            let mut reply = Vec::new();
+            Frame::reply(&mut reply, xid, zxid, err).end();
+            audit.asked(conn, op, body, self.shared);
+            audit.answered(conn.id, op, &reply, None, self.shared.limits);
+        }
+        self.reply(conn, xid, zxid, err);
+        self.answered(conn, op, xid, zxid, true, self.now_us);
+        Taken::Yes
     }
 
     /// Appends a reply without a body.

@@ -20,10 +20,10 @@ use proto::{ErrorCode, xid};
 use tracing::debug;
 
 use super::backlog::Backlog;
+use super::handler::{RequestHandler, Taken};
 use crate::clients::connection::state::Conn;
 use crate::clients::io::inbound::{Received, receive};
 use crate::clients::io::thread::IoThread;
-use crate::clients::requests::handler::{RequestHandler, Taken};
 
 /// How far one connection is read ahead. Beyond that, TCP holds the client back.
 const CONN_BACKLOG_MAX_BYTES: usize = 16 << 20;
@@ -36,7 +36,7 @@ const TURN_FRAMES_MAX: usize = 256;
 
 /// What a request waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Wait {
+pub(in crate::clients) enum Wait {
     /// A time on the monotonic clock, in microseconds.
     Until(i64),
     /// The replies to all earlier requests of its connection.
@@ -45,7 +45,7 @@ pub(super) enum Wait {
 
 /// A connection from its first delayed request until its backlog is empty.
 #[derive(Debug, Default)]
-pub(super) struct Delay {
+pub(in crate::clients) struct Delay {
     wait: Option<Wait>,
     /// `None` while `inbound` still has all that was received.
     backlog: Option<Backlog>,
@@ -61,32 +61,32 @@ pub(super) struct Delay {
 
 /// The delayed connections of an I/O thread.
 #[derive(Debug, Default)]
-pub(super) struct Delays {
+pub(in crate::clients) struct Delays {
     by_conn: HashMap<ConnId, Delay, RandomState>,
     timers: BTreeSet<(i64, ConnId)>,
     backlog_bytes: usize,
 }
 
 impl Delays {
-    pub(super) fn take(&mut self, id: ConnId) -> Option<Delay> {
+    pub(in crate::clients) fn take(&mut self, id: ConnId) -> Option<Delay> {
         let delay = self.by_conn.remove(&id)?;
         self.timers.remove(&(delay.timer_us, id));
         self.backlog_bytes -= delay.backlog_bytes();
         Some(delay)
     }
 
-    pub(super) fn take_due(&mut self, now_us: i64) -> Option<ConnId> {
+    pub(in crate::clients) fn take_due(&mut self, now_us: i64) -> Option<ConnId> {
         self.timers.first().filter(|(at_us, _)| *at_us <= now_us)?;
         self.timers.pop_first().map(|(_, id)| id)
     }
 
     /// Lets every waiting request be checked again. Returns their connections.
-    pub(super) fn end_waits(&mut self) -> Vec<ConnId> {
+    pub(in crate::clients) fn end_waits(&mut self) -> Vec<ConnId> {
         self.by_conn.values_mut().for_each(|delay| delay.wait = None);
         self.by_conn.keys().copied().collect()
     }
 
-    pub(super) fn next_ms(&self) -> Option<i64> {
+    pub(in crate::clients) fn next_ms(&self) -> Option<i64> {
         self.timers.first().map(|(at_us, _)| at_us / 1000)
     }
 
@@ -122,9 +122,9 @@ impl RequestHandler<'_> {
     }
 
     /// Holds the connection's next request back. It is offered again after `wait`.
-    pub(super) fn delay(&mut self, conn: &Conn, wait: Wait) -> Taken {
-        let delay = self.tenants.delays.take(conn.id).unwrap_or_default();
-        self.tenants.delays.put(conn.id, Delay { wait: Some(wait), turn_frames: 1, ..delay });
+    pub(in crate::clients) fn delay(&mut self, conn: &Conn, wait: Wait) -> Taken {
+        let delay = self.delays.take(conn.id).unwrap_or_default();
+        self.delays.put(conn.id, Delay { wait: Some(wait), turn_frames: 1, ..delay });
         Taken::Held
     }
 
@@ -147,7 +147,7 @@ impl RequestHandler<'_> {
     fn may_read_ahead(&self, conn: &Conn, delay: &Delay) -> bool {
         let bytes = delay.backlog_bytes();
         let threads = usize::from(self.clients.io_threads());
-        let server_bytes = (bytes + self.tenants.delays.backlog_bytes) * threads;
+        let server_bytes = (bytes + self.delays.backlog_bytes) * threads;
         bytes < CONN_BACKLOG_MAX_BYTES
             && server_bytes < SERVER_BACKLOG_MAX_BYTES
             // Backlogs leave as much room as they take, so that no connection is closed for them.
@@ -176,14 +176,21 @@ impl RequestHandler<'_> {
 }
 
 impl IoThread<'_> {
+    /// Reschedules the delayed connections whose timers are due.
+    pub(in crate::clients) fn resume_delayed(&mut self) {
+        while let Some(id) = self.handler.delays.take_due(self.handler.now_us) {
+            self.reschedule(id);
+        }
+    }
+
     /// Serves a delayed connection. False if the ordinary path may go on with `inbound`.
     #[inline]
     pub(in crate::clients) fn is_delayed(&mut self, id: ConnId) -> bool {
-        !self.handler.tenants.delays.by_conn.is_empty() && self.serve_delayed(id)
+        !self.handler.delays.by_conn.is_empty() && self.serve_delayed(id)
     }
 
     fn serve_delayed(&mut self, id: ConnId) -> bool {
-        let Some(mut delay) = self.handler.tenants.delays.take(id) else { return false };
+        let Some(mut delay) = self.handler.delays.take(id) else { return false };
         self.read_ahead(id, &mut delay);
         let (Some(conn), handler) = (self.conns.get_mut(&id), &mut self.handler) else {
             return true;
@@ -209,12 +216,12 @@ impl IoThread<'_> {
         let has_work = may_proceed || (conn.is_readable && handler.may_read_ahead(conn, &delay));
         // Whatever frees the connection, such as a reply, then reschedules it.
         conn.is_held = true;
-        conn.tenant.backlog_bytes = delay.backlog_bytes();
+        conn.backlog_bytes = delay.backlog_bytes();
         if may_proceed && conn.inbound.is_empty() {
             conn.inbound = delay.backlog.map(Backlog::into_tail).unwrap_or_default();
-            conn.tenant.backlog_bytes = 0;
+            conn.backlog_bytes = 0;
         } else {
-            handler.tenants.delays.put(id, delay);
+            handler.delays.put(id, delay);
         }
         self.memory.update(conn);
         if !conn.out.is_empty() {

@@ -13,9 +13,10 @@ use admin_types::report::{
 };
 use peer::ConnId;
 use proto::SessionId;
+use queues::Mailbox;
 
 use crate::clients::{Clients, IoMessage};
-use crate::observe::load::{ClientLabel, Interval, Usage, subtrees};
+use crate::observe::load::{ClientLabel, Interval, LoadHistory, Usage, subtrees};
 use crate::shared::Shared;
 
 /// How long an I/O thread may take to answer.
@@ -30,20 +31,32 @@ const PAUSE_MAX: Duration = Duration::from_millis(500);
 
 type Connected = (ConnId, Arc<ClientLabel>);
 
+/// The load of all I/O threads, and the queue of the thread that reports it.
+#[derive(Default)]
+pub(in crate::clients) struct LoadReports {
+    pub(super) history: LoadHistory,
+    jobs: Mailbox<Arc<ReportJob>>,
+}
+
+impl LoadReports {
+    /// Orders a report. It is not built if the job is dropped first.
+    pub(in crate::clients) fn order(&self, query: Query) -> Arc<ReportJob> {
+        let job = Arc::new(ReportJob { query, json: OnceLock::new() });
+        self.jobs.push(job.clone());
+        job
+    }
+}
+
 /// A report that a client connection waits for.
 #[derive(Debug)]
-pub(super) struct ReportJob {
+pub(in crate::clients) struct ReportJob {
     query: Query,
     json: OnceLock<Vec<u8>>,
 }
 
 impl ReportJob {
-    pub(super) fn new(query: Query) -> Self {
-        ReportJob { query, json: OnceLock::new() }
-    }
-
     /// `None` until it is ready.
-    pub(super) fn json(&self) -> Option<&[u8]> {
+    pub(in crate::clients) fn json(&self) -> Option<&[u8]> {
         self.json.get().map(Vec::as_slice)
     }
 }
@@ -52,7 +65,7 @@ impl ReportJob {
 pub(crate) fn serve_load_reports(shared: &Shared, clients: &Clients) {
     let mut jobs = Vec::new();
     loop {
-        clients.tenants.report_jobs.take(&mut jobs, None);
+        clients.load.jobs.take(&mut jobs, None);
         // A job without another owner is that of a closed connection.
         for job in jobs.drain(..).filter(|job| Arc::strong_count(job) > 1) {
             let began = Instant::now();
@@ -93,7 +106,7 @@ fn add_load(report: &mut Report, shared: &Shared, clients: &Clients, query: &Que
     add_connections(load, shared, &connected, server);
     add_watched_paths(load, shared);
     // The newest first, because a session's first row gives its address and identities.
-    for interval in clients.tenants.history.since(first_second).iter().rev() {
+    for interval in clients.load.history.since(first_second).iter().rev() {
         add_rates(load, interval, report.window_seconds, server);
     }
     if let Some(text) = &query.search {

@@ -1,16 +1,14 @@
-//! Applies the limits of tenants to handshakes and requests.
+//! Applies the limits of tenants, which `limits::tenants` decides, to handshakes and requests.
 
 use admin_types::ADMINISTRATION_PASSWORD;
-use peer::Frame;
 use proto::{ConnectRequest, ErrorCode, OpCode};
 use tracing::warn;
 use tree::DataTree;
 
-use super::administration::AdminRequest;
 use super::delay::Wait;
+use super::handler::{Asked, RequestHandler, Taken};
 use crate::clients::connection::state::{Conn, Phase};
 use crate::clients::io::thread::IoThread;
-use crate::clients::requests::handler::{RequestHandler, Taken};
 use crate::limits::tenants::{ConnLimits, Excess, Requester, Verdict};
 use crate::observe::events::EventType;
 use crate::observe::load::Usage;
@@ -18,14 +16,6 @@ use crate::observe::metrics::{Counter, Stage};
 
 /// The error above a count. Old clients fail on QUOTAEXCEEDED, which they do not know.
 const OVER_LIMIT: ErrorCode = ErrorCode::SystemError;
-
-/// A request that has been taken from its frame.
-#[derive(Debug, Clone, Copy)]
-pub(in crate::clients) struct Asked<'a> {
-    pub(in crate::clients) xid: i32,
-    pub(in crate::clients) op: OpCode,
-    pub(in crate::clients) body: &'a [u8],
-}
 
 impl RequestHandler<'_> {
     /// Checks the limits of connections.
@@ -37,7 +27,7 @@ impl RequestHandler<'_> {
         conn: &mut Conn,
         request: &ConnectRequest,
     ) -> Result<(), Excess> {
-        let Some(table) = &self.tenants.table else { return Ok(()) };
+        let Some(table) = &self.tenant_table else { return Ok(()) };
         let (limits, who) = limits_of(conn);
         let bound = limits.bind(table, Requester { session: request.session_id, ..who });
         if request.password.as_deref() == Some(&ADMINISTRATION_PASSWORD) {
@@ -50,28 +40,9 @@ impl RequestHandler<'_> {
         })
     }
 
-    /// Calls `proceed`, unless the request is refused or has to wait. It may be called again for
-    /// the same request.
-    #[inline]
-    pub(in crate::clients) fn admit_request(
-        &mut self,
-        conn: &mut Conn,
-        request: Asked<'_>,
-        tree: Option<&DataTree>,
-        proceed: impl Fn(&mut Self, &mut Conn) -> Taken,
-    ) -> Taken {
-        match (AdminRequest::of(request), tree) {
-            (None, _) => {
-                self.apply_limits(conn, request, tree).unwrap_or_else(|| proceed(self, conn))
-            }
-            (Some(_), None) => Taken::WantsTree,
-            (Some(kind), Some(tree)) => self.administer(conn, kind, request, tree, &proceed),
-        }
-    }
-
     /// Follows a change of the connection's session or identities.
-    pub(super) fn bind_limits(&mut self, conn: &mut Conn) {
-        if let Some(table) = &self.tenants.table {
+    pub(in crate::clients) fn bind_limits(&mut self, conn: &mut Conn) {
+        if let Some(table) = &self.tenant_table {
             let (limits, who) = limits_of(conn);
             // Each request of a connection for which there is no room tries again.
             let _ = limits.bind(table, who);
@@ -80,47 +51,27 @@ impl RequestHandler<'_> {
 
     /// For a connection whose session counts at another server.
     pub(in crate::clients) fn release_limits(&self, conn: &mut Conn) {
-        conn.tenant.limits = None;
+        conn.tenant_limits = None;
     }
 
     /// Follows identities that were replaced, and not only added.
     pub(in crate::clients) fn identities_changed(&mut self, conn: &mut Conn) {
-        conn.tenant.label = None;
-        if let Some(table) = self.tenants.table.as_ref().filter(|_| conn.tenant.limits.is_some()) {
+        conn.load.forget_label();
+        if let Some(table) = self.tenant_table.as_ref().filter(|_| conn.tenant_limits.is_some()) {
             let (limits, who) = limits_of(conn);
             limits.rebind(table, who);
         }
     }
 
-    /// Answers with an error. The connection has nothing with the core, so replies stay in order.
-    pub(super) fn refuse_request(
-        &mut self,
-        conn: &mut Conn,
-        request: Asked<'_>,
-        tree: &DataTree,
-        err: ErrorCode,
-    ) -> Taken {
-        let (Asked { xid, op, body }, zxid) = (request, tree.last_processed());
-        if let Some(audit) = &mut self.audit {
-            let mut reply = Vec::new();
-            Frame::reply(&mut reply, xid, zxid, err).end();
-            audit.asked(conn, op, body, self.shared);
-            audit.answered(conn.id, op, &reply, None, self.shared.limits);
-        }
-        self.reply(conn, xid, zxid, err);
-        self.answered(conn, op, xid, zxid, true, self.now_us);
-        Taken::Yes
-    }
-
     /// `None` lets the request proceed.
     #[inline]
-    pub(super) fn apply_limits(
+    pub(in crate::clients) fn apply_limits(
         &mut self,
         conn: &mut Conn,
         request: Asked<'_>,
         tree: Option<&DataTree>,
     ) -> Option<Taken> {
-        self.tenants.table.as_ref()?;
+        self.tenant_table.as_ref()?;
         self.check_limits(conn, request, tree)
     }
 
@@ -135,7 +86,7 @@ impl RequestHandler<'_> {
         if matches!(op, OpCode::Ping | OpCode::CloseSession) {
             return None;
         }
-        let (table, (limits, who)) = (self.tenants.table.as_ref()?, limits_of(conn));
+        let (table, (limits, who)) = (self.tenant_table.as_ref()?, limits_of(conn));
         let verdict =
             limits.admit(table, who, (op, body), (self.shared, tree), self.now_us).err()?;
         Some(match (verdict, tree) {
@@ -164,7 +115,7 @@ impl RequestHandler<'_> {
                 self.account_limited(conn, op, body, Usage { refused: 1, ..Usage::default() });
                 let message = format_args!("Refused a request from {}: {excess}", conn.ip());
                 self.shared.events.count(EventType::Limit, excess.limit(), message);
-                if self.clients.tenants.refusal_log.should_log("limit", &excess) {
+                if self.clients.refusal_log.should_log("limit", &excess) {
                     warn!(
                         "Refusing a request of session {} from {}: {excess}; see oxkeeper limit \
                          list. Logged at most once a minute",
@@ -181,23 +132,23 @@ impl RequestHandler<'_> {
 impl IoThread<'_> {
     /// Takes over the current limits. Delayed requests are checked again at once.
     pub(in crate::clients) fn limits_changed(&mut self) {
-        let tenants = &mut self.handler.tenants;
-        tenants.table = self.clients.tenants.limits.table();
+        let handler = &mut self.handler;
+        handler.tenant_table = self.clients.tenant_limits.table();
         for conn in self.conns.values_mut() {
-            match (&tenants.table, conn.phase) {
+            match (&handler.tenant_table, conn.phase) {
                 (Some(table), Phase::Connecting | Phase::Ready) if !conn.has_moved => {
                     let (limits, who) = limits_of(conn);
                     limits.rebind(table, who);
                 }
-                _ => conn.tenant.limits = None,
+                _ => conn.tenant_limits = None,
             }
         }
-        tenants.delays.end_waits().into_iter().for_each(|id| self.reschedule(id));
+        handler.delays.end_waits().into_iter().for_each(|id| self.reschedule(id));
     }
 }
 
 fn limits_of(conn: &mut Conn) -> (&mut ConnLimits, Requester<'_>) {
     let (session, address) = (conn.session.unwrap_or_default(), conn.ip());
     let who = Requester { conn: conn.id, session, address, ids: &conn.ids };
-    (conn.tenant.limits.get_or_insert_default(), who)
+    (conn.tenant_limits.get_or_insert_default(), who)
 }

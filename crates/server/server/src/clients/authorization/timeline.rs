@@ -8,9 +8,8 @@ use proto::jute::Reader;
 use proto::{MultiHeader, OpCode, ReplyHeader};
 use tree::DataTree;
 
-use super::admission::Asked;
 use crate::clients::connection::state::Conn;
-use crate::clients::requests::handler::RequestHandler;
+use crate::clients::requests::handler::{Asked, RequestHandler};
 use crate::observe::events::{EventType, Level};
 use crate::observe::load::{first_path, for_each_part};
 
@@ -19,7 +18,7 @@ impl RequestHandler<'_> {
     /// next one is its own.
     #[inline]
     pub(in crate::clients) fn record_change(&self, conn: &mut Conn, op: OpCode, frame: &[u8]) {
-        if let Some(event) = conn.tenant.pending_event.take()
+        if let Some(event) = conn.administration.event.take()
             && has_succeeded(op, frame)
         {
             self.shared.events.record(EventType::Administration, Level::Info, event);
@@ -27,8 +26,8 @@ impl RequestHandler<'_> {
     }
 
     /// Disconnecting must not hide a change.
-    pub(super) fn record_unanswered_change(&self, conn: &mut Conn) {
-        if let Some(event) = conn.tenant.pending_event.take() {
+    pub(in crate::clients) fn record_unanswered_change(&self, conn: &mut Conn) {
+        if let Some(event) = conn.administration.event.take() {
             let message = format_args!("Outcome unknown, the client has disconnected: {event}");
             self.shared.events.record(EventType::Administration, Level::Info, message);
         }
@@ -43,7 +42,7 @@ fn has_succeeded(op: OpCode, frame: &[u8]) -> bool {
 }
 
 /// What the last operation of a request would change in `tree`. It has names, and no secret.
-pub(super) fn describe(request: Asked<'_>, tree: &DataTree) -> Option<String> {
+pub(in crate::clients) fn describe(request: Asked<'_>, tree: &DataTree) -> Option<String> {
     let mut last = None;
     for_each_part(request.op, request.body, |part| last = Some(part));
     let (op, path) = last.as_ref().map(|part| (part.op, String::from_utf8_lossy(part.path)))?;

@@ -7,125 +7,45 @@
 //! `/zookeeper/config`, and with it the reconfig request, unless only the super user administers or
 //! access control is enabled.
 
+mod request;
+mod timeline;
+
 use std::sync::Arc;
 
-use admin_types::query::{self, Query};
+use admin_types::query::Query;
 use admin_types::{limits, slow};
 use peer::Frame;
 use proto::jute::{Put, Reader};
-use proto::{ErrorCode, OpCode, Stat, path, perms};
+use proto::{ErrorCode, OpCode, Stat, perms};
 use tracing::warn;
 use tree::{DataTree, NodeId};
 
-use super::admission::Asked;
-use super::delay::Wait;
-use super::report::ReportJob;
+pub(super) use self::request::AdminRequest;
 use crate::access::{Attempt, Capability, Grant, Interface, report, super_id};
 use crate::clients::connection::state::Conn;
-use crate::clients::requests::handler::{RequestHandler, Taken};
+use crate::clients::observe::load_report::ReportJob;
+use crate::clients::requests::delay::Wait;
+use crate::clients::requests::handler::{Asked, RequestHandler, Taken};
 use crate::observe::audit::Outcome;
-use crate::observe::load::{first_path, for_each_part, from_path};
+use crate::observe::load::first_path;
 
-const PARENT: &str = "/zookeeper";
 /// How often a connection looks whether its report is ready.
 const REPORT_POLL_US: i64 = 5000;
 
-/// A request that concerns administration.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum AdminRequest {
-    ReadLoad,
-    SetSlowThreshold,
-    /// Everybody may, but an administrator whatever the node's ACL and the limits say.
-    ReadLimits,
-    ChangeLimits,
-    /// A multi that also names other nodes, whose ACLs and limits apply.
-    ChangeLimitsAndOthers,
-    /// On Java members, the parent's ACL protects the limits from deletion.
-    SetParentAcl,
-    /// It changes who may run Java's admin commands.
-    SetRootAcl,
-    Reconfig,
-    /// A request for the node of users and roles. A multi gets no help: only the super user passes.
-    Users,
-    /// Of any other node.
-    SetAcl,
-    ChangeQuota,
-    /// A multi, whose ACLs apply.
-    ChangeQuotaAndOthers,
-    /// See [`report::report`].
-    AccessReport,
-}
-
-impl AdminRequest {
-    /// A cheap filter for every request.
-    #[inline]
-    pub(super) fn of(Asked { op, body, .. }: Asked<'_>) -> Option<Self> {
-        match op {
-            OpCode::Multi => Self::of_multi(body),
-            OpCode::Reconfig => Some(Self::Reconfig),
-            _ => match first_path(from_path(op, body))? {
-                b"/" if op == OpCode::SetAcl => Some(Self::SetRootAcl),
-                path if path.starts_with(PARENT.as_bytes()) => Self::of_system_node(op, path),
-                _ => None,
-            }
-            .or((op == OpCode::SetAcl).then_some(Self::SetAcl)),
-        }
-    }
-
-    fn of_multi(body: &[u8]) -> Option<Self> {
-        let (mut names_limits, mut names_others, mut names_quota) = (false, false, false);
-        for_each_part(OpCode::Multi, body, |part| match is_limits(part.path) {
-            true => names_limits = true,
-            false => (names_others, names_quota) = (true, names_quota || is_quota(part.path)),
-        });
-        match (names_limits, names_others) {
-            (true, true) => Some(Self::ChangeLimitsAndOthers),
-            (true, false) => Some(Self::ChangeLimits),
-            (false, _) => names_quota.then_some(Self::ChangeQuotaAndOthers),
-        }
-    }
-
-    fn of_system_node(op: OpCode, path: &[u8]) -> Option<Self> {
-        match op {
-            OpCode::GetData if query::is_node(path) => Some(Self::ReadLoad),
-            OpCode::SetData if path == slow::THRESHOLD_NODE.as_bytes() => {
-                Some(Self::SetSlowThreshold)
-            }
-            OpCode::SetAcl if path == PARENT.as_bytes() => Some(Self::SetParentAcl),
-            OpCode::GetData if report::is_report(path) => Some(Self::AccessReport),
-            _ if op.path_access().is_none() => None,
-            _ if rbac::is_node(path) => Some(Self::Users),
-            _ if op.is_write() && is_quota(path) => Some(Self::ChangeQuota),
-            _ if !is_limits(path) => None,
-            _ if op.is_write() => Some(Self::ChangeLimits),
-            _ => Some(Self::ReadLimits),
-        }
-    }
-
-    fn attempt(self, conn: &Conn) -> Attempt<'_> {
-        let (capability, operation, znode) = match self {
-            Self::ReadLoad => (Capability::Observe, "load", query::NODE),
-            Self::ReadLimits | Self::ChangeLimits | Self::ChangeLimitsAndOthers => {
-                (Capability::Operate, "limits", limits::NODE)
-            }
-            Self::SetSlowThreshold => (Capability::Operate, "slowThreshold", slow::THRESHOLD_NODE),
-            Self::SetParentAcl => (Capability::Operate, "setAcl", PARENT),
-            Self::SetRootAcl | Self::SetAcl => (Capability::Operate, "setAcl", "/"),
-            Self::ChangeQuota | Self::ChangeQuotaAndOthers => {
-                (Capability::Operate, "quota", path::QUOTA)
-            }
-            Self::Reconfig => (Capability::Operate, "reconfig", path::CONFIG),
-            Self::Users | Self::AccessReport => (Capability::Administer, "access", rbac::NODE),
-        };
-        let (caller, session) = (conn.principal(), conn.session);
-        Attempt { caller, session, capability, operation, znode: Some(znode) }
-    }
+/// What a connection's administrative request is waiting for.
+#[derive(Debug, Default)]
+pub(super) struct PendingAdministration {
+    /// The report of the load that the next request waits for.
+    report: Option<Arc<ReportJob>>,
+    /// The timeline's text for a write that the core has yet to answer.
+    event: Option<Box<str>>,
 }
 
 impl RequestHandler<'_> {
-    /// As [`RequestHandler::admit_request`].
+    /// Checks the capability that the request needs, and then answers it or calls `proceed`. A
+    /// request that has to wait comes here again.
     #[cold]
-    pub(super) fn administer(
+    pub(in crate::clients) fn administer(
         &mut self,
         conn: &mut Conn,
         kind: AdminRequest,
@@ -174,7 +94,7 @@ impl RequestHandler<'_> {
             }
             (Err(denial), _) => {
                 log.refused(attempt, &denial);
-                conn.tenant.report = None;
+                conn.administration.report = None;
                 return self.refuse_request(conn, request, tree, ErrorCode::NoAuth);
             }
             (Ok(grant), _) => grant,
@@ -195,9 +115,9 @@ impl RequestHandler<'_> {
             log.granted(kind.attempt(conn), grant);
             log.audit(kind.attempt(conn), Outcome::Invoked);
             if request.op.is_write() && conn.fence.with_core() > 0 {
-                let details = super::timeline::describe(request, tree);
+                let details = timeline::describe(request, tree);
                 let event = log.change_text(kind.attempt(conn), details.as_deref());
-                conn.tenant.pending_event = Some(event.into());
+                conn.administration.event = Some(event.into());
             }
         }
         taken
@@ -241,7 +161,7 @@ impl RequestHandler<'_> {
         let has_effect = !self.shared.policy.is_super_user_only()
             && !self.shared.rules.access.is_enabled()
             && self.shared.rules.acl_allows(root, perms::ADMIN, &conn.ids);
-        if has_effect && self.clients.tenants.refusal_log.should_log("root ACL", conn.ip()) {
+        if has_effect && self.clients.refusal_log.should_log("root ACL", conn.ip()) {
             warn!(
                 "Session {} from {} is no administrator, but sets the ACL of /, which decides who \
                  may run the admin commands snapshot and restore. If that is not intended, \
@@ -260,16 +180,14 @@ impl RequestHandler<'_> {
         tree: &DataTree,
         grant: Grant,
     ) -> Taken {
-        if conn.tenant.report.is_none() {
+        if conn.administration.report.is_none() {
             let path = first_path(request.body).unwrap_or_default();
             let Ok(query) = Query::from_node(&String::from_utf8_lossy(path)) else {
                 return self.refuse_request(conn, request, tree, ErrorCode::BadArguments);
             };
-            let job = Arc::new(ReportJob::new(query));
-            conn.tenant.report = Some(job.clone());
-            self.clients.tenants.report_jobs.push(job);
+            conn.administration.report = Some(self.clients.load.order(query));
         }
-        let finished = conn.tenant.report.take_if(|job| job.json().is_some());
+        let finished = conn.administration.report.take_if(|job| job.json().is_some());
         let Some(json) = finished.as_ref().and_then(|job| job.json()) else {
             return self.delay(conn, Wait::Until(self.now_us + REPORT_POLL_US));
         };
@@ -328,13 +246,4 @@ impl RequestHandler<'_> {
         self.answered(conn, request.op, xid, zxid, false, self.now_us);
         Taken::Yes
     }
-}
-
-fn is_quota(path: &[u8]) -> bool {
-    matches!(path.strip_prefix(path::QUOTA.as_bytes()), Some([] | [b'/', ..]))
-}
-
-/// The node or anything below it; a child would keep it from being deleted.
-fn is_limits(path: &[u8]) -> bool {
-    matches!(path.strip_prefix(limits::NODE.as_bytes()), Some([] | [b'/', ..]))
 }

@@ -1,5 +1,7 @@
-//! Attributes requests and replies. Most requests cost a few additions here, and nothing else.
+//! Attributes requests and replies to clients and paths, for `oxkeeper top`. Most requests cost a
+//! few additions here, and nothing else.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use peer::ConnId;
@@ -7,18 +9,52 @@ use peer::auth::Rules;
 use proto::jute::Reader;
 use proto::{OpClass, OpCode, RequestHeader};
 
-use super::admission::Asked;
 use crate::clients::connection::state::{Conn, Phase};
 use crate::clients::io::thread::IoThread;
-use crate::clients::requests::handler::RequestHandler;
-use crate::observe::load::{ClientLabel, Usage, for_each_part, subtrees};
+use crate::clients::requests::handler::{Asked, RequestHandler};
+use crate::observe::load::{ClientLabel, Recorder, Usage, for_each_part, subtrees};
 
 /// Of a larger multi, this many parts stand for all.
 const SAMPLED_PARTS_MAX: usize = 16;
 
+/// The load that one I/O thread has seen and not yet published.
+#[derive(Default)]
+pub(in crate::clients) struct ThreadLoad {
+    recorder: Recorder,
+    /// The connections with usage that the recorder has not got yet.
+    active: Vec<ConnId>,
+}
+
+impl ThreadLoad {
+    /// When the thread must wake up to publish the load.
+    pub(in crate::clients) fn next_ms(&self) -> Option<i64> {
+        let has_usage = !self.active.is_empty() || !self.recorder.is_empty();
+        has_usage.then(|| self.recorder.end_ms())
+    }
+}
+
+/// The load of one connection that its thread's recorder has not got yet.
+#[derive(Debug, Default)]
+pub(in crate::clients) struct ConnLoad {
+    usage: Usage,
+    /// The connection is in [`ThreadLoad::active`].
+    is_active: bool,
+    /// The client's name in reports, with the number of identities that it was made from.
+    label: Option<(Arc<ClientLabel>, usize)>,
+    /// Sampled requests that the core has yet to answer.
+    samples: VecDeque<Sample>,
+}
+
+impl ConnLoad {
+    /// Has the label made anew, because identities were replaced.
+    pub(in crate::clients) fn forget_label(&mut self) {
+        self.label = None;
+    }
+}
+
 /// A sampled request, whose paths share its reply equally.
 #[derive(Debug)]
-pub(super) struct Sample {
+struct Sample {
     xid: i32,
     paths: Vec<Box<str>>,
     weight: u64,
@@ -40,15 +76,15 @@ impl RequestHandler<'_> {
         let Some(op) = OpCode::from_code(header.op).filter(|_| is_request) else { return };
         let (xid, body) = (header.xid, reader.remaining());
         self.note_dialect(conn, op, body);
-        conn.tenant.usage += Usage::of_request(op, body);
+        conn.load.usage += Usage::of_request(op, body);
         let reply = (conn.fence.with_core() == 0).then_some(reply_bytes);
-        if let Some(limits) = &mut conn.tenant.limits {
+        if let Some(limits) = &mut conn.tenant_limits {
             limits.taken(xid, reply, self.now_us);
         }
         if op.class() == OpClass::Auth {
             return self.bind_limits(conn);
         }
-        match self.tenants.recorder.weight(frame.len() + reply_bytes) {
+        match self.load.recorder.weight(frame.len() + reply_bytes) {
             0 => {}
             weight => self.sample(conn, Asked { xid, op, body }, reply, weight),
         }
@@ -57,10 +93,10 @@ impl RequestHandler<'_> {
     /// Accounts for the core's reply to the connection's oldest request.
     #[inline]
     pub(in crate::clients) fn account_reply(&mut self, conn: &mut Conn, xid: i32, bytes: usize) {
-        if let Some(limits) = &mut conn.tenant.limits {
+        if let Some(limits) = &mut conn.tenant_limits {
             limits.answered(xid, bytes, self.now_us);
         }
-        if let Some(sample) = conn.tenant.samples.pop_front_if(|sample| sample.xid == xid) {
+        if let Some(sample) = conn.load.samples.pop_front_if(|sample| sample.xid == xid) {
             self.add_reply(&sample, bytes);
         }
     }
@@ -68,7 +104,7 @@ impl RequestHandler<'_> {
     /// Accounts for the nodes that recursive removals have deleted besides those that they name.
     pub(in crate::clients) fn account_removed(&mut self, conn: &mut Conn, paths: &[Arc<str>]) {
         self.usage(conn).writes += paths.len() as u64;
-        if let (Some(table), Some(limits)) = (&self.tenants.table, &conn.tenant.limits) {
+        if let (Some(table), Some(limits)) = (&self.tenant_table, &conn.tenant_limits) {
             limits.charge_writes(table, paths, self.now_us);
         }
     }
@@ -79,15 +115,13 @@ impl RequestHandler<'_> {
         self.usage(conn).bytes_out += bytes as u64;
     }
 
-    /// Keeps the usage of a closed connection, and drops its delayed requests.
+    /// Keeps the usage of a closed connection.
     pub(in crate::clients) fn account_closed(&mut self, conn: &mut Conn) {
-        self.tenants.delays.take(conn.id);
-        self.record_unanswered_change(conn);
         self.record(conn);
     }
 
     /// Counts a delay or refusal for the connection and for the first path of its request.
-    pub(super) fn account_limited(
+    pub(in crate::clients) fn account_limited(
         &mut self,
         conn: &mut Conn,
         op: OpCode,
@@ -97,16 +131,16 @@ impl RequestHandler<'_> {
         *self.usage(conn) += usage;
         let mut first = None;
         for_each_part(op, body, |part| first = first.or(Some(part.path)));
-        self.tenants.recorder.add_path(first.unwrap_or_default(), usage);
+        self.load.recorder.add_path(first.unwrap_or_default(), usage);
     }
 
     #[inline]
-    pub(super) fn usage<'c>(&mut self, conn: &'c mut Conn) -> &'c mut Usage {
-        if !conn.tenant.is_active {
-            conn.tenant.is_active = true;
-            self.tenants.active.push(conn.id);
+    fn usage<'c>(&mut self, conn: &'c mut Conn) -> &'c mut Usage {
+        if !conn.load.is_active {
+            conn.load.is_active = true;
+            self.load.active.push(conn.id);
         }
-        &mut conn.tenant.usage
+        &mut conn.load.usage
     }
 
     /// Counts a request `weight` times for its paths. `reply_bytes` is `None` if it was forwarded.
@@ -127,7 +161,7 @@ impl RequestHandler<'_> {
                 let weight = weight * step.min(count - at) as u64;
                 let usage =
                     Usage { bytes_in: part.bytes() * weight, ..Usage::of_operations(op, weight) };
-                self.tenants.recorder.add_path(part.path, usage);
+                self.load.recorder.add_path(part.path, usage);
                 paths.push(subtrees(part.path).last().unwrap_or_default().into());
             }
             at += 1;
@@ -135,35 +169,30 @@ impl RequestHandler<'_> {
         let sample = Sample { xid, paths, weight };
         match reply_bytes {
             Some(bytes) => self.add_reply(&sample, bytes),
-            None => conn.tenant.samples.push_back(sample),
+            None => conn.load.samples.push_back(sample),
         }
     }
 
     fn add_reply(&mut self, sample: &Sample, bytes: usize) {
         for path in &sample.paths {
             let bytes_out = bytes as u64 * sample.weight / sample.paths.len() as u64;
-            self.tenants
-                .recorder
-                .add_path(path.as_bytes(), Usage { bytes_out, ..Usage::default() });
+            self.load.recorder.add_path(path.as_bytes(), Usage { bytes_out, ..Usage::default() });
         }
     }
 
     fn record(&mut self, conn: &mut Conn) {
-        if std::mem::take(&mut conn.tenant.is_active) {
-            let usage = std::mem::take(&mut conn.tenant.usage);
-            self.tenants.recorder.add_client(label(conn, &self.shared.rules), usage);
+        if std::mem::take(&mut conn.load.is_active) {
+            let usage = std::mem::take(&mut conn.load.usage);
+            self.load.recorder.add_client(label(conn, &self.shared.rules), usage);
         }
     }
 }
 
 impl IoThread<'_> {
-    /// Runs first in a round: ends the second if it is over, and resumes delayed connections.
-    pub(in crate::clients) fn run_tenant_timers(&mut self) {
-        if self.now_ms() >= self.handler.tenants.recorder.end_ms() {
+    /// Publishes the load of a second that is over. It runs first in a round.
+    pub(in crate::clients) fn publish_load_if_due(&mut self) {
+        if self.now_ms() >= self.handler.load.recorder.end_ms() {
             self.publish_load();
-        }
-        while let Some(id) = self.handler.tenants.delays.take_due(self.handler.now_us) {
-            self.reschedule(id);
         }
     }
 
@@ -176,19 +205,19 @@ impl IoThread<'_> {
     }
 
     fn publish_load(&mut self) {
-        for id in std::mem::take(&mut self.handler.tenants.active) {
+        for id in std::mem::take(&mut self.handler.load.active) {
             if let Some(conn) = self.conns.get_mut(&id) {
                 self.handler.record(conn);
             }
         }
         let now_ms = self.now_ms();
-        self.handler.tenants.recorder.publish(&self.clients.tenants.history, now_ms);
+        self.handler.load.recorder.publish(&self.clients.load.history, now_ms);
     }
 }
 
 fn label<'c>(conn: &'c mut Conn, rules: &Rules) -> &'c Arc<ClientLabel> {
     let (session, count) = (conn.session.unwrap_or_default(), conn.ids.len());
-    conn.tenant.label.take_if(|(label, ids)| label.session != session || *ids != count);
+    conn.load.label.take_if(|(label, ids)| label.session != session || *ids != count);
     let new = || (Arc::new(ClientLabel::new(session, conn.address, &conn.ids, rules)), count);
-    &conn.tenant.label.get_or_insert_with(new).0
+    &conn.load.label.get_or_insert_with(new).0
 }

@@ -1,0 +1,112 @@
+//! Recognizes the requests that concern administration, and names the capability of each.
+
+use admin_types::{limits, query, slow};
+use proto::{OpCode, path};
+
+use crate::access::{Attempt, Capability, report};
+use crate::clients::connection::state::Conn;
+use crate::clients::requests::handler::Asked;
+use crate::observe::load::{first_path, for_each_part, from_path};
+
+const PARENT: &str = "/zookeeper";
+
+/// A request that concerns administration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::clients) enum AdminRequest {
+    ReadLoad,
+    SetSlowThreshold,
+    /// Everybody may, but an administrator whatever the node's ACL and the limits say.
+    ReadLimits,
+    ChangeLimits,
+    /// A multi that also names other nodes, whose ACLs and limits apply.
+    ChangeLimitsAndOthers,
+    /// On Java members, the parent's ACL protects the limits from deletion.
+    SetParentAcl,
+    /// It changes who may run Java's admin commands.
+    SetRootAcl,
+    Reconfig,
+    /// A request for the node of users and roles. A multi gets no help: only the super user passes.
+    Users,
+    /// Of any other node.
+    SetAcl,
+    ChangeQuota,
+    /// A multi, whose ACLs apply.
+    ChangeQuotaAndOthers,
+    /// See [`report::report`].
+    AccessReport,
+}
+
+impl AdminRequest {
+    /// A cheap filter for every request.
+    #[inline]
+    pub(in crate::clients) fn of(Asked { op, body, .. }: Asked<'_>) -> Option<Self> {
+        match op {
+            OpCode::Multi => Self::of_multi(body),
+            OpCode::Reconfig => Some(Self::Reconfig),
+            _ => match first_path(from_path(op, body))? {
+                b"/" if op == OpCode::SetAcl => Some(Self::SetRootAcl),
+                path if path.starts_with(PARENT.as_bytes()) => Self::of_system_node(op, path),
+                _ => None,
+            }
+            .or((op == OpCode::SetAcl).then_some(Self::SetAcl)),
+        }
+    }
+
+    fn of_multi(body: &[u8]) -> Option<Self> {
+        let (mut names_limits, mut names_others, mut names_quota) = (false, false, false);
+        for_each_part(OpCode::Multi, body, |part| match is_limits(part.path) {
+            true => names_limits = true,
+            false => (names_others, names_quota) = (true, names_quota || is_quota(part.path)),
+        });
+        match (names_limits, names_others) {
+            (true, true) => Some(Self::ChangeLimitsAndOthers),
+            (true, false) => Some(Self::ChangeLimits),
+            (false, _) => names_quota.then_some(Self::ChangeQuotaAndOthers),
+        }
+    }
+
+    fn of_system_node(op: OpCode, path: &[u8]) -> Option<Self> {
+        match op {
+            OpCode::GetData if query::is_node(path) => Some(Self::ReadLoad),
+            OpCode::SetData if path == slow::THRESHOLD_NODE.as_bytes() => {
+                Some(Self::SetSlowThreshold)
+            }
+            OpCode::SetAcl if path == PARENT.as_bytes() => Some(Self::SetParentAcl),
+            OpCode::GetData if report::is_report(path) => Some(Self::AccessReport),
+            _ if op.path_access().is_none() => None,
+            _ if rbac::is_node(path) => Some(Self::Users),
+            _ if op.is_write() && is_quota(path) => Some(Self::ChangeQuota),
+            _ if !is_limits(path) => None,
+            _ if op.is_write() => Some(Self::ChangeLimits),
+            _ => Some(Self::ReadLimits),
+        }
+    }
+
+    pub(super) fn attempt(self, conn: &Conn) -> Attempt<'_> {
+        let (capability, operation, znode) = match self {
+            Self::ReadLoad => (Capability::Observe, "load", query::NODE),
+            Self::ReadLimits | Self::ChangeLimits | Self::ChangeLimitsAndOthers => {
+                (Capability::Operate, "limits", limits::NODE)
+            }
+            Self::SetSlowThreshold => (Capability::Operate, "slowThreshold", slow::THRESHOLD_NODE),
+            Self::SetParentAcl => (Capability::Operate, "setAcl", PARENT),
+            Self::SetRootAcl | Self::SetAcl => (Capability::Operate, "setAcl", "/"),
+            Self::ChangeQuota | Self::ChangeQuotaAndOthers => {
+                (Capability::Operate, "quota", path::QUOTA)
+            }
+            Self::Reconfig => (Capability::Operate, "reconfig", path::CONFIG),
+            Self::Users | Self::AccessReport => (Capability::Administer, "access", rbac::NODE),
+        };
+        let (caller, session) = (conn.principal(), conn.session);
+        Attempt { caller, session, capability, operation, znode: Some(znode) }
+    }
+}
+
+fn is_quota(path: &[u8]) -> bool {
+    matches!(path.strip_prefix(path::QUOTA.as_bytes()), Some([] | [b'/', ..]))
+}
+
+/// The node or anything below it; a child would keep it from being deleted.
+fn is_limits(path: &[u8]) -> bool {
+    matches!(path.strip_prefix(limits::NODE.as_bytes()), Some([] | [b'/', ..]))
+}
