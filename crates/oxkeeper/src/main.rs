@@ -10,7 +10,6 @@ mod ensemble;
 mod examples;
 mod help;
 mod java;
-mod logging;
 mod purge;
 mod recover;
 mod self_check;

@@ -12,12 +12,12 @@ use config::environment::{self, Variables};
 use config::{
     Config, ConsoleMode, ExitCode as Code, JavaCommand, Source, SystemProperties, preflight,
 };
+use logging::Log;
 use server::{Failure, Server};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tracing::{error, info, warn};
 
-use crate::logging::{self, Log};
 use crate::self_check::SelfCheck;
 use crate::signals::{Outcome, Signals};
 use crate::system::{self, PerfData};

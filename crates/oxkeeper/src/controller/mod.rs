@@ -9,21 +9,19 @@ mod http;
 mod proxy;
 
 use std::error::Error;
-use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::process::ExitCode;
-use std::thread;
+use std::{io, thread};
 
+use command::Command;
 use config::{Config, ListenAddress, SystemProperties, preflight};
+use proxy::Proxy;
 use server::Server;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tracing::{error, info};
 
-use crate::logging;
 use crate::signals::{Outcome, Signals};
 use crate::version::version;
-use command::Command;
-use proxy::Proxy;
 
 const USAGE: &str = "Usage: TestControllerMain controller-port configfile";
 const CONTROLLER_PORT: &str = "zookeeper.controllerPort";

@@ -1,5 +1,4 @@
 use super::member::{Member, Status};
-use crate::logging;
 
 /// The status table. On a terminal it is redrawn in place; otherwise it is printed whenever
 /// a role changes.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::certificates::SETTING;
 use super::layout::{Layout, Prepared};
 use crate::serve::EXIT_WITH_PARENT;
-use crate::{logging, system};
+use crate::system;
 
 /// How long to wait for the reply to `srvr`.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);

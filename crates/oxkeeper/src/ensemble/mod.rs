@@ -15,8 +15,6 @@ use std::thread;
 use std::time::Duration;
 
 use clap::Args;
-
-use crate::logging;
 use console::Console;
 use layout::Layout;
 use member::{Member, connect_string, tls_dir};

@@ -36,13 +36,13 @@ static OUTPUTS: OnceLock<Outputs> = OnceLock::new();
 
 /// Changes the log level and the outputs once the configuration is known.
 #[derive(Clone)]
-pub(crate) struct Log {
+pub struct Log {
     filter: Handle<Targets, Registry>,
     outputs: &'static Outputs,
 }
 
 /// Starts logging to standard output, at INFO. Fails if a thread cannot be started.
-pub(crate) fn init() -> io::Result<Log> {
+pub fn init() -> io::Result<Log> {
     let started = Outputs::start()?;
     let outputs = OUTPUTS.get_or_init(|| started);
     panic::set_hook(Box::new(report_panic));
@@ -55,7 +55,7 @@ pub(crate) fn init() -> io::Result<Log> {
 }
 
 /// Writes text to standard output, in order with the log lines.
-pub(crate) fn print(text: &str) {
+pub fn print(text: &str) {
     match OUTPUTS.get() {
         Some(outputs) => outputs.print(text),
         None => print!("{text}"),
@@ -63,7 +63,7 @@ pub(crate) fn print(text: &str) {
 }
 
 /// Writes a line to standard error.
-pub(crate) fn print_error(line: &str) {
+pub fn print_error(line: &str) {
     match OUTPUTS.get() {
         Some(outputs) => outputs.print_error(&format!("{line}\n")),
         None => eprintln!("{line}"),
@@ -71,12 +71,12 @@ pub(crate) fn print_error(line: &str) {
 }
 
 /// Whether standard output is closed, or on a full disk.
-pub(crate) fn is_stdout_failing() -> bool {
+pub fn is_stdout_failing() -> bool {
     OUTPUTS.get().is_some_and(Outputs::is_stdout_failing)
 }
 
 /// Waits until everything is written, but only for a few seconds if an output is blocked.
-pub(crate) fn flush() {
+pub fn flush() {
     if let Some(outputs) = OUTPUTS.get() {
         outputs.flush();
     }
@@ -96,7 +96,7 @@ fn report_panic(info: &PanicHookInfo<'_>) {
 
 impl Log {
     /// Takes levels, files and format from the configuration.
-    pub(crate) fn configure(&self, config: &Config) {
+    pub fn configure(&self, config: &Config) {
         let translation = java_config::translate(config);
         let problems = self.outputs.configure(config, &translation.properties);
         self.apply();
@@ -183,7 +183,7 @@ mod tests {
             std::process::exit(7);
         }
         let output = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "logging::tests::a_panic_is_reported_after_all_earlier_lines"])
+            .args(["--exact", "tests::a_panic_is_reported_after_all_earlier_lines"])
             .env(IS_CHILD, "1")
             .output()
             .unwrap();
