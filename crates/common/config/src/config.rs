@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use membership::ListenAddress;
 use net::IpPreference;
+use proto::DigestAlgorithm;
 
 use crate::ensemble::Ensemble;
 use crate::{Console, Extensions, JmxAttributes, Note, Prometheus, SaslSettings, SystemProperties};
@@ -380,35 +381,6 @@ impl fmt::Debug for Auth {
             .field("enforced_schemes", &self.enforced_schemes)
             .finish_non_exhaustive()
     }
-}
-
-/// Hash of `user:password` in digest ids.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DigestAlgorithm {
-    /// MD5.
-    Md5,
-    /// SHA-1, the default.
-    Sha1,
-    /// SHA-224.
-    Sha224,
-    /// SHA-256.
-    Sha256,
-    /// SHA-384.
-    Sha384,
-    /// SHA-512.
-    Sha512,
-    /// SHA-512/224.
-    Sha512_224,
-    /// SHA-512/256.
-    Sha512_256,
-    /// SHA3-224.
-    Sha3_224,
-    /// SHA3-256.
-    Sha3_256,
-    /// SHA3-384.
-    Sha3_384,
-    /// SHA3-512.
-    Sha3_512,
 }
 
 /// A Java authentication provider that has a counterpart here.

@@ -50,9 +50,9 @@ pub use ::membership::{
     Role,
 };
 pub use config::{
-    Admin, Audit, Auth, AuthProvider, Compression, Config, ConnectionThrottle, DigestAlgorithm,
-    FourLetterWords, Limits, Listeners, Metrics, MetricsProvider, PathStats, Purge,
-    RequestThrottle, Size, Source, Storage, Tree,
+    Admin, Audit, Auth, AuthProvider, Compression, Config, ConnectionThrottle, FourLetterWords,
+    Limits, Listeners, Metrics, MetricsProvider, PathStats, Purge, RequestThrottle, Size, Source,
+    Storage, Tree,
 };
 pub use console::{Console, ConsoleMode};
 pub use ensemble::{Ensemble, MultiAddress, QuorumSasl, QuorumTls};
@@ -71,7 +71,7 @@ pub use note::Note;
 pub use origin::Origin;
 pub use prometheus::{HttpProtocol, InvalidPort, MetricsPort, Prometheus};
 pub use properties_file::{escape as escape_non_ascii, parse_properties};
-pub use proto::ServerId;
+pub use proto::{DigestAlgorithm, ServerId};
 pub use quorum_tuning::QuorumTuning;
 pub use sasl_settings::SaslSettings;
 pub use stored_list::StoredList;

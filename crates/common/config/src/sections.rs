@@ -287,28 +287,16 @@ pub fn auth(settings: Settings<'_>, notes: &mut Vec<Note>) -> Result<Auth, Error
 fn digest_algorithm(settings: Settings<'_>) -> Result<DigestAlgorithm, Error> {
     const NAME: &str = "zookeeper.DigestAuthenticationProvider.digestAlg";
     let text = settings.text(NAME).unwrap_or("SHA1");
-    match text.to_ascii_uppercase().as_str() {
-        "MD5" => Ok(DigestAlgorithm::Md5),
-        "SHA" | "SHA1" | "SHA-1" => Ok(DigestAlgorithm::Sha1),
-        "SHA-224" => Ok(DigestAlgorithm::Sha224),
-        "SHA-256" => Ok(DigestAlgorithm::Sha256),
-        "SHA-384" => Ok(DigestAlgorithm::Sha384),
-        "SHA-512" => Ok(DigestAlgorithm::Sha512),
-        "SHA-512/224" => Ok(DigestAlgorithm::Sha512_224),
-        "SHA-512/256" => Ok(DigestAlgorithm::Sha512_256),
-        "SHA3-224" => Ok(DigestAlgorithm::Sha3_224),
-        "SHA3-256" => Ok(DigestAlgorithm::Sha3_256),
-        "SHA3-384" => Ok(DigestAlgorithm::Sha3_384),
-        "SHA3-512" => Ok(DigestAlgorithm::Sha3_512),
-        _ => Err(settings.unusable(
+    DigestAlgorithm::from_name(text).ok_or_else(|| {
+        settings.unusable(
             NAME,
             format!(
                 "don't support this ACL digest algorithm: {text} in the current environment. It \
                  must be MD5, SHA1, SHA-224, SHA-256, SHA-384, SHA-512, SHA-512/224, \
                  SHA-512/256, SHA3-224, SHA3-256, SHA3-384 or SHA3-512"
             ),
-        )),
-    }
+        )
+    })
 }
 
 /// `zookeeper.superUser` and every `zookeeper.superUser.<anything>`.

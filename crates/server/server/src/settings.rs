@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use config::{AuthProvider, Compression, Config, DigestAlgorithm, JaasUsersError, Size};
+use config::{AuthProvider, Compression, Config, JaasUsersError, Size};
 use history::{History, LogFiles};
 use membership::ChangeRules;
-use peer::auth::{AccessControl, Algorithm, Digest, Ensemble, Rules, Sasl, X509};
+use peer::auth::{AccessControl, Digest, Ensemble, Rules, Sasl, X509};
 use peer::{LinearizableReads, LocalSessions, Settings};
 use persistence::{Feed, Files};
 use proto::clickhouse::Dialect;
@@ -109,10 +109,8 @@ pub(crate) fn data_dirs(config: &Config) -> DataDirs {
 
 pub(crate) fn rules(config: &Config) -> Rules {
     let auth = &config.auth;
-    let digest = Digest {
-        algorithm: algorithm(auth.digest_algorithm),
-        super_digest: auth.super_digest.clone(),
-    };
+    let digest =
+        Digest { algorithm: auth.digest_algorithm, super_digest: auth.super_digest.clone() };
     let has_ensemble = auth.extra_providers.contains(&AuthProvider::Ensemble);
     let has_sasl = auth.extra_providers.contains(&AuthProvider::Sasl);
     let has_x509 = auth.extra_providers.contains(&AuthProvider::X509);
@@ -134,7 +132,7 @@ pub(crate) fn has_super_user(config: &Config) -> bool {
     let auth = &config.auth;
     let has = |provider| auth.extra_providers.contains(&provider);
     // No login matches a password that was put in the place of its digest.
-    let hash_len = peer::auth::digest_id(algorithm(auth.digest_algorithm), ":").len() - 1;
+    let hash_len = peer::auth::digest_id(auth.digest_algorithm, ":").len() - 1;
     let is_digest =
         |text: &str| text.split_once(':').is_some_and(|(_, hash)| hash.len() == hash_len);
     (auth.digest_enabled && auth.super_digest.as_deref().is_some_and(is_digest))
@@ -263,24 +261,7 @@ fn ephemeral(config: &Config) -> EphemeralRules {
 
 /// The id of `user:password` in digest ACLs and in `superDigest`.
 pub fn digest_id(config: &Config, user_and_password: &str) -> String {
-    peer::auth::digest_id(algorithm(config.auth.digest_algorithm), user_and_password)
-}
-
-fn algorithm(algorithm: DigestAlgorithm) -> Algorithm {
-    match algorithm {
-        DigestAlgorithm::Md5 => Algorithm::Md5,
-        DigestAlgorithm::Sha1 => Algorithm::Sha1,
-        DigestAlgorithm::Sha224 => Algorithm::Sha224,
-        DigestAlgorithm::Sha256 => Algorithm::Sha256,
-        DigestAlgorithm::Sha384 => Algorithm::Sha384,
-        DigestAlgorithm::Sha512 => Algorithm::Sha512,
-        DigestAlgorithm::Sha512_224 => Algorithm::Sha512_224,
-        DigestAlgorithm::Sha512_256 => Algorithm::Sha512_256,
-        DigestAlgorithm::Sha3_224 => Algorithm::Sha3_224,
-        DigestAlgorithm::Sha3_256 => Algorithm::Sha3_256,
-        DigestAlgorithm::Sha3_384 => Algorithm::Sha3_384,
-        DigestAlgorithm::Sha3_512 => Algorithm::Sha3_512,
-    }
+    peer::auth::digest_id(config.auth.digest_algorithm, user_and_password)
 }
 
 #[cfg(test)]

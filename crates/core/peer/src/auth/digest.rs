@@ -3,82 +3,32 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use md5::Md5;
+use proto::DigestAlgorithm;
 use sha1::{Digest, Sha1};
 use sha2::{Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256};
 use sha3::{Sha3_224, Sha3_256, Sha3_384, Sha3_512};
 
-/// The hash of the digest scheme (`DigestAuthenticationProvider.digestAlg`).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Algorithm {
-    /// MD5.
-    Md5,
-    /// SHA-1, the default.
-    #[default]
-    Sha1,
-    /// SHA-224.
-    Sha224,
-    /// SHA-256.
-    Sha256,
-    /// SHA-384.
-    Sha384,
-    /// SHA-512.
-    Sha512,
-    /// SHA-512 cut to 224 bits.
-    Sha512_224,
-    /// SHA-512 cut to 256 bits.
-    Sha512_256,
-    /// SHA3-224.
-    Sha3_224,
-    /// SHA3-256.
-    Sha3_256,
-    /// SHA3-384.
-    Sha3_384,
-    /// SHA3-512.
-    Sha3_512,
-}
-
-impl Algorithm {
-    /// The algorithm with this name of Java's `MessageDigest`, in any case.
-    pub fn from_name(name: &str) -> Option<Self> {
-        Some(match name.to_ascii_uppercase().as_str() {
-            "MD5" => Algorithm::Md5,
-            "SHA1" | "SHA-1" | "SHA" => Algorithm::Sha1,
-            "SHA-224" | "SHA224" => Algorithm::Sha224,
-            "SHA-256" | "SHA256" => Algorithm::Sha256,
-            "SHA-384" | "SHA384" => Algorithm::Sha384,
-            "SHA-512" | "SHA512" => Algorithm::Sha512,
-            "SHA-512/224" | "SHA512/224" => Algorithm::Sha512_224,
-            "SHA-512/256" | "SHA512/256" => Algorithm::Sha512_256,
-            "SHA3-224" => Algorithm::Sha3_224,
-            "SHA3-256" => Algorithm::Sha3_256,
-            "SHA3-384" => Algorithm::Sha3_384,
-            "SHA3-512" => Algorithm::Sha3_512,
-            _ => return None,
-        })
-    }
-
-    fn hash(self, bytes: &[u8]) -> Vec<u8> {
-        match self {
-            Algorithm::Md5 => Md5::digest(bytes).to_vec(),
-            Algorithm::Sha1 => Sha1::digest(bytes).to_vec(),
-            Algorithm::Sha224 => Sha224::digest(bytes).to_vec(),
-            Algorithm::Sha256 => Sha256::digest(bytes).to_vec(),
-            Algorithm::Sha384 => Sha384::digest(bytes).to_vec(),
-            Algorithm::Sha512 => Sha512::digest(bytes).to_vec(),
-            Algorithm::Sha512_224 => Sha512_224::digest(bytes).to_vec(),
-            Algorithm::Sha512_256 => Sha512_256::digest(bytes).to_vec(),
-            Algorithm::Sha3_224 => Sha3_224::digest(bytes).to_vec(),
-            Algorithm::Sha3_256 => Sha3_256::digest(bytes).to_vec(),
-            Algorithm::Sha3_384 => Sha3_384::digest(bytes).to_vec(),
-            Algorithm::Sha3_512 => Sha3_512::digest(bytes).to_vec(),
-        }
+fn hash(algorithm: DigestAlgorithm, bytes: &[u8]) -> Vec<u8> {
+    match algorithm {
+        DigestAlgorithm::Md5 => Md5::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha1 => Sha1::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha224 => Sha224::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha256 => Sha256::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha384 => Sha384::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha512 => Sha512::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha512_224 => Sha512_224::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha512_256 => Sha512_256::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha3_224 => Sha3_224::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha3_256 => Sha3_256::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha3_384 => Sha3_384::digest(bytes).to_vec(),
+        DigestAlgorithm::Sha3_512 => Sha3_512::digest(bytes).to_vec(),
     }
 }
 
 /// The digest id of `user:password`: `user:BASE64(HASH(user:password))`.
-pub fn digest_id(algorithm: Algorithm, user_and_password: &str) -> String {
+pub fn digest_id(algorithm: DigestAlgorithm, user_and_password: &str) -> String {
     let user = user_and_password.split(':').next().unwrap_or_default();
-    format!("{user}:{}", STANDARD.encode(algorithm.hash(user_and_password.as_bytes())))
+    format!("{user}:{}", STANDARD.encode(hash(algorithm, user_and_password.as_bytes())))
 }
 
 /// Exactly two parts when split on `:` as Java splits: trailing empty parts do not count.
@@ -92,7 +42,10 @@ mod tests {
 
     #[test]
     fn the_id_is_javas() {
-        assert_eq!(digest_id(Algorithm::Sha1, "super:test"), "super:D/InIHSb7yEEbrWz8b9l71RjZJU=");
+        assert_eq!(
+            digest_id(DigestAlgorithm::Sha1, "super:test"),
+            "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
+        );
     }
 
     /// As `MessageDigest` of Java 17 has them.
@@ -106,7 +59,7 @@ mod tests {
             ("sha3-256", "cRy/KPYuDpW/dtsepniTMpuiuupnWgdU9txltIfv3hA="),
             ("SHA3-384", "a3efqz9Fj+qRHgJMpOPAzqpMP86/aPKowwZfSsm/gM+qBf87ZmeQYtueLs53P8Rw"),
         ] {
-            let algorithm = Algorithm::from_name(name).unwrap();
+            let algorithm = DigestAlgorithm::from_name(name).unwrap();
             assert_eq!(digest_id(algorithm, "super:test"), format!("super:{digest}"), "{name}");
         }
     }

@@ -18,7 +18,7 @@ use std::net::IpAddr;
 use proto::{Acl, AclList, ErrorCode, Id};
 
 pub use access_control::{AccessControl, Refusal, Refusals, UnusableNode};
-pub use digest::{Algorithm, digest_id};
+pub use digest::digest_id;
 pub use grant_cache::GrantCache;
 pub use identities::identities;
 pub use permissions::is_everybody;
@@ -62,7 +62,7 @@ pub struct Rules {
 #[derive(Debug, Clone, Default)]
 pub struct Digest {
     /// `DigestAuthenticationProvider.digestAlg`.
-    pub algorithm: Algorithm,
+    pub algorithm: proto::DigestAlgorithm,
     /// `DigestAuthenticationProvider.superDigest`.
     pub super_digest: Option<String>,
 }
@@ -365,7 +365,7 @@ mod tests {
 
     #[test]
     fn the_super_digest_gives_both_identities() {
-        let digest = digest_id(Algorithm::Sha1, "super:admin");
+        let digest = digest_id(proto::DigestAlgorithm::Sha1, "super:admin");
         let rules = Rules {
             digest: Some(Digest { super_digest: Some(digest.clone()), ..Digest::default() }),
             ..Rules::default()
