@@ -241,7 +241,8 @@ fn fingerprints(list: &Membership) -> [String; 3] {
 
 /// Without wildcards, which any ensemble may have.
 fn voter_addresses(list: &Membership) -> impl Iterator<Item = (String, u16)> {
-    let addresses = list.voters().flat_map(|voter| &voter.addresses).filter(|it| !it.is_wildcard());
+    let addresses =
+        list.voters().flat_map(|voter| &voter.addresses).filter(|it| !it.is_placeholder());
     addresses.flat_map(|it| {
         [it.quorum_port, it.election_port].map(|port| (it.host.to_lowercase(), port))
     })

@@ -134,10 +134,11 @@ fn addresses(member: &Member) -> Vec<(&str, u16)> {
     });
     let client = member.client.iter().chain(&member.secure_client);
     let client = client.filter_map(|address| Some((address.host.as_deref()?, address.port)));
-    peers.chain(client).filter(|(host, _)| !is_local(host)).collect()
+    peers.chain(client).filter(|(host, _)| !differs_by_machine(host)).collect()
 }
 
-fn is_local(host: &str) -> bool {
+/// Whether each machine means itself by this host, so that two servers may both list it.
+fn differs_by_machine(host: &str) -> bool {
     let is_local = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
     host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(is_local)
 }

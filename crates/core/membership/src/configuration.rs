@@ -75,8 +75,8 @@ impl Configuration {
             let Some(known) = known.member(member.id) else { continue };
             for (at, address) in member.addresses.iter_mut().enumerate() {
                 let mut hosts = known.addresses.get(at).into_iter().chain(&known.addresses);
-                if address.is_wildcard()
-                    && let Some(known) = hosts.find(|known| !known.is_wildcard())
+                if address.is_placeholder()
+                    && let Some(known) = hosts.find(|known| !known.is_placeholder())
                 {
                     address.host.clone_from(&known.host);
                 }

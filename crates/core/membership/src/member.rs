@@ -35,8 +35,9 @@ pub struct PeerAddress {
 }
 
 impl PeerAddress {
-    /// Whether the host is `0.0.0.0` or `::`, which only its own server can use.
-    pub fn is_wildcard(&self) -> bool {
+    /// Whether the host is `0.0.0.0`, `::` or Java's `0`: a placeholder that a server has in its own
+    /// line, and that no other server can connect to.
+    pub fn is_placeholder(&self) -> bool {
         let is_unspecified = |ip: IpAddr| ip.to_canonical().is_unspecified();
         self.host == "0" || self.host.parse().is_ok_and(is_unspecified)
     }
