@@ -30,9 +30,7 @@ impl RequestHandler<'_> {
         let address = net::java_address(conn.address);
         let mut outcome = match &*scheme {
             // The TLS handshake has already authenticated the client.
-            "x509" if conn.ids.iter().any(|id| id.scheme() == "x509") => {
-                Outcome::Accepted(Vec::new())
-            }
+            "x509" if conn.identities.has_scheme("x509") => Outcome::Accepted(Vec::new()),
             scheme => self.shared.rules.authenticate(scheme, auth, conn.ip()),
         };
         let login = auth.filter(|_| scheme == "digest").and_then(Login::new);
@@ -53,8 +51,10 @@ impl RequestHandler<'_> {
                     "Session {}: auth success for scheme {scheme} and address {address}",
                     conn.session_text()
                 );
-                conn.add_ids(ids);
-                conn.logins.extend(login.filter(|it| !conn.logins.contains(it)));
+                conn.identities.add(ids);
+                if let Some(login) = login {
+                    conn.logins.remember(login);
+                }
                 self.name_users(conn);
                 self.reply(conn, xid, Zxid::ZERO, ErrorCode::Ok);
                 Taken::Yes
@@ -83,8 +83,7 @@ impl RequestHandler<'_> {
             Some(login) => self.shared.password_checks.check(&table, login, conn.ip().into()),
             None => Verdict::NoUser,
         };
-        conn.awaits_hash = verdict == Verdict::Pending;
-        if conn.awaits_hash {
+        if conn.logins.waits_after(&verdict) {
             return Some(self.delay_until(conn, self.now_us + PASSWORD_POLL.as_micros() as i64));
         }
         let is_enforced = table.mode() == Mode::Enabled && verdict != Verdict::NoUser;
@@ -95,7 +94,11 @@ impl RequestHandler<'_> {
         match verdict {
             Verdict::Right(id) => ids.push(id),
             Verdict::Wrong => {
-                rules.record_refusal(&[&conn.ids, &ids[..]].concat(), "login", None);
+                rules.record_refusal(
+                    &[&conn.identities.ids()[..], &ids[..]].concat(),
+                    "login",
+                    None,
+                );
                 if is_enforced {
                     *outcome = Outcome::Failed;
                 }
@@ -113,7 +116,7 @@ impl RequestHandler<'_> {
         is_right: Option<bool>,
         tree: Option<&DataTree>,
     ) -> Option<Taken> {
-        let ready_us = match (conn.login_ready_us.take(), tree) {
+        let ready_us = match (conn.logins.take_hold(), tree) {
             (Some(ready_us), _) => ready_us,
             (None, None) => return Some(Taken::WantsTree),
             (None, Some(tree)) => {
@@ -134,7 +137,7 @@ impl RequestHandler<'_> {
                     Ok(ready_us) => ready_us,
                     // Clients retry after a disconnect, but give up after AUTHFAILED.
                     Err(_) => {
-                        conn.is_closing = true;
+                        conn.lifecycle.close_after_flush();
                         return Some(Taken::Yes);
                     }
                 }
@@ -145,16 +148,17 @@ impl RequestHandler<'_> {
 
     /// `None` if the time has come.
     pub(super) fn hold_login(&mut self, conn: &mut Conn, ready_us: i64) -> Option<Taken> {
-        (ready_us > self.now_us).then(|| {
-            conn.login_ready_us = Some(ready_us);
-            self.delay_until(conn, ready_us)
-        })
+        conn.logins.hold_until(ready_us, self.now_us).then(|| self.delay_until(conn, ready_us))
     }
 
     /// Identities are forwarded with every write. The leader disconnects a learner that sends an
     /// oversized packet, which would affect all of its clients.
     fn may_add_ids(&self, conn: &Conn, more: &[Id]) -> bool {
-        let ids = conn.ids.iter().chain(more.iter().filter(|id| !conn.ids.contains(id)));
+        let ids = conn
+            .identities
+            .ids()
+            .iter()
+            .chain(more.iter().filter(|id| !conn.identities.ids().contains(id)));
         let fields = ids.clone().flat_map(|id| [&id.scheme, &id.id]);
         let bytes = fields.map(|text| size_of::<i32>() + text.as_deref().map_or(0, str::len));
         ids.count() <= IDS_MAX && bytes.sum::<usize>() <= self.shared.limits.max_buffer_bytes
@@ -162,7 +166,7 @@ impl RequestHandler<'_> {
 
     fn refuse(&mut self, conn: &mut Conn, xid: i32, err: ErrorCode) -> Taken {
         self.reply(conn, xid, Zxid::ZERO, err);
-        conn.is_closing = true;
+        conn.lifecycle.close_after_flush();
         Taken::Yes
     }
 
@@ -192,7 +196,7 @@ impl RequestHandler<'_> {
         error!(
             "Client authentication scheme(s) [{}] does not match with any of the expected \
              authentication scheme [{}], closing session.",
-            schemes(&conn.ids),
+            schemes(conn.identities.ids()),
             self.shared.rules.enforced_schemes.join(", ")
         );
         self.refuse(conn, xid, ErrorCode::SessionClosedRequireSaslAuth)
@@ -205,7 +209,7 @@ impl RequestHandler<'_> {
             net::java_address(conn.address)
         );
         self.reply(conn, header.xid, Zxid(-1), ErrorCode::Unimplemented);
-        conn.is_closing = true;
+        conn.lifecycle.close_after_flush();
         Taken::Yes
     }
 }

@@ -24,10 +24,10 @@ impl RequestHandler<'_> {
             // Without a SASL configuration Java answers OK and adds no identity.
             return self.reply_token(conn, xid, ErrorCode::Ok, None);
         };
-        let has_password =
-            matches!(login.authenticator, Authenticator::Passwords(_)) && conn.sasl.is_some();
+        let has_password = matches!(login.authenticator, Authenticator::Passwords(_))
+            && conn.logins.has_begun_sasl();
         if has_password {
-            let ready_us = conn.login_ready_us.take().unwrap_or_else(|| {
+            let ready_us = conn.logins.take_hold().unwrap_or_else(|| {
                 self.now_us + self.shared.passwords.sasl_delay_us(conn.principal(), self.now_us)
             });
             if let Some(taken) = self.hold_login(conn, ready_us) {
@@ -49,7 +49,7 @@ impl RequestHandler<'_> {
                     warn!("Maintaining client connection despite SASL authentication failure.");
                     return self.reply_token(conn, xid, ErrorCode::Ok, None);
                 };
-                conn.is_closing = true;
+                conn.lifecycle.close_after_flush();
                 self.reply_token(conn, xid, refusal, None)
             }
         }
@@ -76,10 +76,7 @@ fn exchange(
     client_token: &[u8],
     login: &ClientSasl,
 ) -> Result<Option<Vec<u8>>, Error> {
-    let exchange = match &mut conn.sasl {
-        Some(exchange) => exchange,
-        none => none.insert(Box::new(login.begin()?)),
-    };
+    let exchange = conn.logins.sasl_exchange(|| login.begin())?;
     let (subject, token) = match exchange.answer(client_token)? {
         ServerStep::Challenge(token) => return Ok(Some(token)),
         // The requested authorization id is ignored: only the authenticated identity counts.
@@ -91,7 +88,7 @@ fn exchange(
     }
     let session = conn.session_text();
     info!("Session {session}: adding SASL authorization for authorizationID: {name}");
-    conn.add_ids(login.ids(&name));
-    debug!("Session {session} is now {:?}", conn.ids);
+    conn.identities.add(login.ids(&name));
+    debug!("Session {session} is now {:?}", conn.identities.ids());
     Ok(token)
 }

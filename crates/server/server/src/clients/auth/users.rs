@@ -20,30 +20,35 @@ impl RequestHandler<'_> {
     /// Checks the earlier logins of a connection. False if one of them is still being hashed.
     fn check_logins(&mut self, conn: &mut Conn, table: &Table) -> bool {
         let (mut right, mut is_complete, mut may_gain_user) = (Vec::new(), true, false);
-        let is_super_user = conn.ids.iter().any(|id| id.scheme() == "super");
-        for login in conn.logins.iter().filter(|_| !is_super_user) {
+        let is_super_user = conn.identities.has_scheme("super");
+        for login in conn.logins.digests().iter().filter(|_| !is_super_user) {
             match self.shared.password_checks.check(table, login, conn.ip().into()) {
                 Verdict::Right(id) => right.push(id),
-                Verdict::Wrong => self.shared.rules.record_refusal(&conn.ids, "login", None),
+                Verdict::Wrong => {
+                    self.shared.rules.record_refusal(conn.identities.ids(), "login", None)
+                }
                 Verdict::Pending => {
                     is_complete = false;
                     // A user's further password does not hold up those who have an earlier one.
-                    may_gain_user |=
-                        conn.ids.iter().all(|id| table.password_user(id) != Some(login.user()));
+                    may_gain_user |= conn
+                        .identities
+                        .ids()
+                        .iter()
+                        .all(|id| table.password_user(id) != Some(login.user()));
                 }
                 Verdict::NoUser => {}
             }
         }
         self.set_user_ids(conn, table, right);
-        conn.is_unverified = may_gain_user && table.mode() == Mode::Enabled;
+        conn.logins.rechecked(may_gain_user && table.mode() == Mode::Enabled);
         is_complete
     }
 
     /// Only the identity of a password gives rights. The others are for limits, `top` and logs.
     fn set_user_ids(&mut self, conn: &mut Conn, table: &Table, right: Vec<Id>) {
         let is_current = |id: &&Id| id.scheme() != USER_SCHEME || table.password_user(id).is_some();
-        let mut ids: Vec<Id> = conn.ids.iter().filter(is_current).cloned().collect();
-        for id in right.into_iter().filter(|id| !conn.ids.contains(id)) {
+        let mut ids: Vec<Id> = conn.identities.ids().iter().filter(is_current).cloned().collect();
+        for id in right.into_iter().filter(|id| !conn.identities.ids().contains(id)) {
             conn.out.add_event_id(&id);
             ids.push(id);
         }
@@ -54,8 +59,8 @@ impl RequestHandler<'_> {
                 ids.push(Id::new(USER_SCHEME, user));
             }
         }
-        if *ids != *conn.ids {
-            conn.ids = ids.into();
+        if *ids != **conn.identities.ids() {
+            conn.identities.replace(ids.into());
             self.identities_changed(conn);
         }
     }
@@ -76,11 +81,11 @@ impl IoThread<'_> {
         let table = self.shared.rules.access.table();
         for id in std::mem::take(&mut self.unchecked_logins) {
             let Some(conn) = self.conns.get_mut(&id) else { continue };
-            let was_unverified = conn.is_unverified;
+            let was_unverified = conn.logins.is_unverified();
             if !self.handler.check_logins(conn, &table) {
                 self.unchecked_logins.push(id);
             }
-            if was_unverified && !conn.is_unverified {
+            if was_unverified && !conn.logins.is_unverified() {
                 self.mark_dirty(id);
             }
         }

@@ -148,10 +148,10 @@ impl RequestHandler<'_> {
         conn: &mut Conn,
         proceed: &dyn Fn(&mut Self, &mut Conn) -> Taken,
     ) -> Taken {
-        let own_ids = conn.ids.clone();
-        conn.add_ids(vec![super_id()]);
+        let own_ids = conn.identities.ids().clone();
+        conn.identities.add(vec![super_id()]);
         let taken = proceed(self, conn);
-        conn.ids = own_ids;
+        conn.identities.replace(own_ids);
         taken
     }
 
@@ -160,7 +160,7 @@ impl RequestHandler<'_> {
         let root = tree.node(NodeId::ROOT).acl();
         let has_effect = !self.shared.policy.is_super_user_only()
             && !self.shared.rules.access.is_enabled()
-            && self.shared.rules.acl_allows(root, perms::ADMIN, &conn.ids);
+            && self.shared.rules.acl_allows(root, perms::ADMIN, conn.identities.ids());
         if has_effect && self.clients.refusal_log.should_log("root ACL", conn.ip()) {
             warn!(
                 "Session {} from {} is no administrator, but sets the ACL of /, which decides who \

@@ -97,7 +97,7 @@ impl AdminRequest {
             Self::Reconfig => (Capability::Operate, "reconfig", path::CONFIG),
             Self::Users | Self::AccessReport => (Capability::Administer, "access", rbac::NODE),
         };
-        let (caller, session) = (conn.principal(), conn.session);
+        let (caller, session) = (conn.principal(), conn.lifecycle.session());
         Attempt { caller, session, capability, operation, znode: Some(znode) }
     }
 }

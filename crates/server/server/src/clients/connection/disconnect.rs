@@ -2,7 +2,6 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use peer::{ConnId, RequestBatch};
 
-use super::state::Phase;
 use crate::clients::io::thread::IoThread;
 
 impl IoThread<'_> {
@@ -10,7 +9,7 @@ impl IoThread<'_> {
     /// requests, so no replies are expected.
     pub(in crate::clients) fn disconnect_all(&mut self) {
         self.handler.to_core = RequestBatch::default();
-        let clients = self.conns.values().filter(|conn| conn.phase != Phase::Word);
+        let clients = self.conns.values().filter(|conn| !conn.lifecycle.is_word());
         let clients: Vec<ConnId> = clients.map(|conn| conn.id).collect();
         clients.into_iter().for_each(|id| self.close(id));
         let unanswered: i64 =

@@ -9,7 +9,7 @@ use tracing::{debug, warn};
 
 use super::close_cause::CloseCause;
 use super::four_letter::{FourLetterRequest, Word};
-use super::state::{Conn, Phase};
+use super::state::Conn;
 use crate::clients::requests::handler::{RequestHandler, Taken};
 use crate::observe::metrics::{Basic, Counter};
 
@@ -27,7 +27,7 @@ impl RequestHandler<'_> {
             return false;
         }
         let trace_mask = behind.first_chunk::<MASK_BYTES>().map(|mask| i64::from_be_bytes(*mask));
-        conn.phase = Phase::Word;
+        conn.lifecycle.received_word();
         conn.stats.received += 1;
         // Counted immediately: as in Java, the answer includes its own request.
         self.shared.stats.packets_received.fetch_add(1, Relaxed);
@@ -66,9 +66,8 @@ impl RequestHandler<'_> {
                 net::java_address(conn.address)
             );
         }
-        conn.phase = Phase::Connecting;
+        conn.lifecycle.received_handshake(renews);
         self.time_forwarded(conn, proto::OpCode::CreateSession, &[]);
-        conn.renews = renews;
         let connect = Connect {
             conn: conn.id,
             session: request.session_id,

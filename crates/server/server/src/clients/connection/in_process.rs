@@ -8,6 +8,7 @@ use std::sync::Arc;
 use peer::ConnId;
 use proto::Id;
 
+use super::identities::Identities;
 use crate::access::Origin;
 use crate::clients::context::Clients;
 use crate::clients::io::inbox::IoMessage;
@@ -37,8 +38,7 @@ impl IoThread<'_> {
     pub(in crate::clients) fn adopt_as(&mut self, socket: mio::net::TcpStream, caller: HttpCaller) {
         self.adopt(socket, caller.address, ListenerKind::Plain);
         if let Some(conn) = self.conns.get_mut(&ConnId::new(self.number, self.next_conn)) {
-            conn.ids = caller.ids;
-            conn.http_origin = Some(caller.origin);
+            conn.identities = Identities::of_http_caller(caller);
         }
     }
 }

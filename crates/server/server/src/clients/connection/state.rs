@@ -1,136 +1,77 @@
+//! The parts of a client connection, and the questions that need several of them.
+
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
 
-use credentials::ServerExchange;
 use mio::net::TcpStream;
-use peer::auth::Rules;
-use peer::{BarrierTicket, ConnId, Fence, SetWatchesSlices};
-use proto::{Id, SessionId};
+use peer::{ConnId, Fence};
+use proto::SessionId;
 
+use super::activity::Activity;
+use super::identities::Identities;
 use super::info::{ConnInfo, ConnStats};
+use super::lifecycle::Lifecycle;
+use super::logins::Logins;
+use super::pacing::Pacing;
+use super::readiness::Readiness;
+use super::schedule::Schedule;
+use super::stall::Stall;
 use crate::access::{Origin, Principal};
 use crate::clients::authorization::PendingAdministration;
+use crate::clients::io::buffer_memory::CountedMemory;
+use crate::clients::io::receive_buffer::ReceiveBuffer;
 use crate::clients::io::send_buffer::SendBuffer;
 use crate::clients::observe::accounting::ConnLoad;
 use crate::clients::observe::timing::ConnTiming;
+use crate::clients::requests::large_set_watches::LargeSetWatches;
 use crate::clients::tls::session::TlsSession;
 use crate::clients::watch_replay::ConnReplay;
 use crate::limits::InFlight;
 use crate::limits::tenants::ConnLimits;
-use crate::memory::ConnectionMemory;
 
 /// Backpressure: a connection with more unsent bytes than this is not read from.
 const OUT_PAUSE_BYTES: usize = 1 << 20;
-/// A connection that does not read is closed when more bytes of watch events wait for it.
-const EVENTS_MAX_BYTES: usize = 16 << 20;
 
-/// A client connection.
-///
-/// ```text
-///  New ──first frame──► Connecting ──reply from core──► Ready
-///   │                                                     │
-///   └─four-letter word──► Word              is_closing ◄──┘ after the last reply
-/// ```
+/// A client connection. Each concern is a type that owns its state.
 #[derive(Debug)]
 pub(in crate::clients) struct Conn {
     pub(in crate::clients) id: ConnId,
     pub(in crate::clients) socket: TcpStream,
+    pub(in crate::clients) address: SocketAddr,
     /// `None` for plaintext.
     pub(in crate::clients) tls: Option<Box<TlsSession>>,
-    /// Accepted on `secureClientPort`.
+    /// The connection was accepted on `secureClientPort`.
     pub(in crate::clients) is_on_secure_port: bool,
-    pub(in crate::clients) address: SocketAddr,
-    pub(in crate::clients) phase: Phase,
-    pub(in crate::clients) session: Option<SessionId>,
-    /// The handshake resumes an existing session.
-    pub(in crate::clients) renews: bool,
-    /// The session has moved to another server, so the next input closes the connection.
-    pub(in crate::clients) has_moved: bool,
-    /// The idle timeout; `nio.sessionlessCnxnTimeout` until there is a session.
-    pub(in crate::clients) timeout_ms: i32,
-    /// When something was last received or sent.
-    pub(in crate::clients) last_io_ms: i64,
-    /// When something was last received.
-    pub(in crate::clients) last_seen_ms: i64,
-    pub(in crate::clients) ids: Arc<[Id]>,
-    /// For a connection that stands for a caller of the admin port: where that caller is.
-    pub(in crate::clients) http_origin: Option<Origin>,
-    /// When the next request, a login that has been held back, may be answered.
-    pub(in crate::clients) login_ready_us: Option<i64>,
-    /// The next request is a login that waits for a password hash.
-    pub(in crate::clients) awaits_hash: bool,
-    /// Its requests wait while an earlier login is compared with a new password.
-    pub(in crate::clients) is_unverified: bool,
-    /// Its digest logins.
-    pub(in crate::clients) logins: Vec<rbac::Login>,
-    /// The SASL exchange, once one has started.
-    pub(in crate::clients) sasl: Option<Box<ServerExchange>>,
-    /// See [`peer::read::Client::has_read_features`].
+    pub(in crate::clients) lifecycle: Lifecycle,
+    pub(in crate::clients) activity: Activity,
+
+    // Who the client is, and what it may do.
+    pub(in crate::clients) identities: Identities,
+    pub(in crate::clients) logins: Logins,
+    pub(in crate::clients) administration: PendingAdministration,
+    /// `None` while the server has no limits of tenants.
+    pub(in crate::clients) tenant_limits: Option<Box<ConnLimits>>,
+    /// The client has asked for the features of ClickHouse's dialect.
     pub(in crate::clients) has_read_features: bool,
-    pub(in crate::clients) grant_cache: Option<Box<peer::auth::GrantCache>>,
-    pub(in crate::clients) fence: Fence,
-    /// Invalidated whenever bytes are added to `inbound`.
-    pub(in crate::clients) barrier: BarrierTicket,
-    /// Bytes received and not yet processed.
-    pub(in crate::clients) inbound: Vec<u8>,
-    /// `inbound` may start with complete frames that were held back.
-    pub(in crate::clients) is_held: bool,
-    /// The next request is waiting for pipeline capacity or for a read barrier.
-    pub(in crate::clients) is_stalled: bool,
-    /// When the request throttle first held the next request back.
-    pub(in crate::clients) stalled_us: Option<i64>,
-    /// A large setWatches request that is partly served.
-    pub(in crate::clients) set_watches: Option<Box<SetWatchesSlices>>,
-    /// The current request is a slice of that request, and not its last.
-    pub(in crate::clients) omits_reply: bool,
+
+    // Bytes and turns.
+    pub(in crate::clients) readiness: Readiness,
+    pub(in crate::clients) schedule: Schedule,
+    pub(in crate::clients) inbound: ReceiveBuffer,
     pub(in crate::clients) out: SendBuffer,
-    /// When the socket last accepted bytes.
-    pub(in crate::clients) last_sent_ms: i64,
-    /// What the next turn may send beyond the usual amount.
-    pub(in crate::clients) extra_send_bytes: usize,
-    /// What the thread has counted for it.
-    pub(in crate::clients) memory: ConnectionMemory,
-    /// Its last turn was used up.
-    pub(in crate::clients) is_heavy: bool,
-    /// In the thread's background queue for sending.
-    pub(in crate::clients) is_sending: bool,
-    /// The socket may have something to read.
-    pub(in crate::clients) is_readable: bool,
-    /// The client has closed its write side.
-    pub(in crate::clients) is_half_closed: bool,
-    /// Rescheduled, or in the background queue for receiving.
-    pub(in crate::clients) is_queued: bool,
-    /// In the thread's list of connections to flush.
-    pub(in crate::clients) is_dirty: bool,
-    /// The socket's send buffer is full.
-    pub(in crate::clients) is_blocked: bool,
-    /// Its output waits for the next leader.
-    pub(in crate::clients) is_paused: bool,
-    /// To be closed once `out` is flushed; nothing is read any more.
-    pub(in crate::clients) is_closing: bool,
-    /// The bytes of watch events that were copied into `out`.
-    pub(in crate::clients) unsent_event_bytes: usize,
+    pub(in crate::clients) pacing: Pacing,
+
+    // Requests that are under way.
+    pub(in crate::clients) fence: Fence,
     pub(in crate::clients) in_flight: InFlight,
+    pub(in crate::clients) stall: Stall,
+    pub(in crate::clients) set_watches: LargeSetWatches,
     pub(in crate::clients) replay: ConnReplay,
+
+    // What is counted.
+    pub(in crate::clients) memory: CountedMemory,
     pub(in crate::clients) stats: ConnStats,
     pub(in crate::clients) load: ConnLoad,
-    pub(in crate::clients) tenant_limits: Option<Box<ConnLimits>>,
-    pub(in crate::clients) administration: PendingAdministration,
-    pub(in crate::clients) backlog_bytes: usize,
     pub(in crate::clients) timing: ConnTiming,
-}
-
-/// The state of a connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::clients) enum Phase {
-    /// No frame has been received yet.
-    New,
-    /// The core is processing the handshake; further frames wait.
-    Connecting,
-    /// The session is established.
-    Ready,
-    /// The client sent a four-letter word.
-    Word,
 }
 
 impl Conn {
@@ -144,54 +85,29 @@ impl Conn {
         Conn {
             id,
             socket,
+            address,
             tls: None,
             is_on_secure_port: false,
-            address,
-            phase: Phase::New,
-            session: None,
-            renews: false,
-            has_moved: false,
-            timeout_ms,
-            last_io_ms: now_ms,
-            last_seen_ms: now_ms,
-            ids: Rules::initial_ids(address.ip().to_canonical()).into(),
-            http_origin: None,
-            login_ready_us: None,
-            awaits_hash: false,
-            is_unverified: false,
-            logins: Vec::new(),
-            sasl: None,
+            lifecycle: Lifecycle::default(),
+            activity: Activity::new(timeout_ms, now_ms),
+            identities: Identities::of_address(address.ip().to_canonical()),
+            logins: Logins::default(),
+            administration: PendingAdministration::default(),
+            tenant_limits: None,
             has_read_features: false,
-            grant_cache: None,
-            fence: Fence::default(),
-            barrier: BarrierTicket::default(),
-            inbound: Vec::new(),
-            is_held: false,
-            is_stalled: false,
-            stalled_us: None,
-            set_watches: None,
-            omits_reply: false,
+            readiness: Readiness::default(),
+            schedule: Schedule::default(),
+            inbound: ReceiveBuffer::default(),
             out: SendBuffer::default(),
-            last_sent_ms: now_ms,
-            extra_send_bytes: 0,
-            memory: ConnectionMemory::default(),
-            is_heavy: false,
-            is_sending: false,
-            is_readable: false,
-            is_half_closed: false,
-            is_queued: false,
-            is_dirty: false,
-            is_blocked: false,
-            is_paused: false,
-            is_closing: false,
-            unsent_event_bytes: 0,
+            pacing: Pacing::default(),
+            fence: Fence::default(),
             in_flight: InFlight::default(),
+            stall: Stall::default(),
+            set_watches: LargeSetWatches::default(),
             replay: ConnReplay::default(),
+            memory: CountedMemory::default(),
             stats: ConnStats::new(),
             load: ConnLoad::default(),
-            tenant_limits: None,
-            administration: PendingAdministration::default(),
-            backlog_bytes: 0,
             timing: ConnTiming::new(now_ms * 1000),
         }
     }
@@ -206,19 +122,8 @@ impl Conn {
             Ok(own) => Origin::of(self.ip(), own.ip()),
             Err(_) => Origin::Remote,
         };
-        let origin = self.http_origin.unwrap_or_else(of_socket);
-        Principal { ids: &self.ids, address: self.ip(), origin }
-    }
-
-    /// Adds identities that are new.
-    pub(in crate::clients) fn add_ids(&mut self, more: Vec<Id>) {
-        let mut ids = self.ids.to_vec();
-        for id in more {
-            if !ids.contains(&id) {
-                ids.push(id);
-            }
-        }
-        self.ids = ids.into();
+        let origin = self.identities.http_origin().unwrap_or_else(of_socket);
+        Principal { ids: self.identities.ids(), address: self.ip(), origin }
     }
 
     /// Whether reading is paused because of unsent replies.
@@ -228,30 +133,38 @@ impl Conn {
 
     /// Whether the unsent watch events exceed their limit.
     pub(in crate::clients) fn has_event_backlog(&self) -> bool {
-        self.is_blocked
-            && self.unsent_event_bytes + self.out.event_backlog_bytes() > EVENTS_MAX_BYTES
+        self.readiness.is_blocked() && self.pacing.has_too_many_events(&self.out)
+    }
+
+    /// Whether the connection has input for which no readiness event will come.
+    pub(in crate::clients) fn has_pending_input(&self) -> bool {
+        self.inbound.is_held() || self.readiness.is_readable()
+    }
+
+    /// The session; 0 until the handshake has succeeded.
+    pub(in crate::clients) fn session_id(&self) -> SessionId {
+        self.lifecycle.session().unwrap_or_default()
     }
 
     /// The session as logs show it.
     pub(in crate::clients) fn session_text(&self) -> String {
-        self.session.unwrap_or_default().to_string()
+        self.session_id().to_string()
     }
 
     pub(in crate::clients) fn info(&self, expires_ms: i64) -> ConnInfo {
-        let reads = self.phase != Phase::Word && !self.is_closing;
-        let interest = match (self.phase, self.out.is_empty()) {
-            (Phase::Word, _) => 0,
-            (_, true) => u8::from(reads),
-            (_, false) => u8::from(reads) | 4,
-        };
+        const OP_READ: u8 = 1;
+        const OP_WRITE: u8 = 4;
+        let read = if self.lifecycle.is_closing() { 0 } else { OP_READ };
+        let write = if self.out.is_empty() { 0 } else { OP_WRITE };
+        let interest = if self.lifecycle.is_word() { 0 } else { read | write };
         ConnInfo {
             id: self.id,
             address: self.address,
             is_secure: self.is_on_secure_port,
             interest,
             queued: self.fence.with_core(),
-            session: self.session,
-            timeout_ms: self.timeout_ms,
+            session: self.lifecycle.session(),
+            timeout_ms: self.activity.timeout_ms(),
             expires_ms,
             stats: self.stats.clone(),
         }

@@ -23,6 +23,14 @@ const STALLED_MS: i64 = 1000;
 /// The least time between two searches while the memory is used up.
 const SEARCH_INTERVAL_MS: i64 = 10;
 
+/// The part of one connection in its thread's [`BufferMemory`].
+#[derive(Debug, Default)]
+pub(in crate::clients) struct CountedMemory {
+    counted: ConnectionMemory,
+    /// The requests that were read ahead while the connection is delayed.
+    backlog_bytes: usize,
+}
+
 /// What the connections of one I/O thread hold.
 #[derive(Debug, Default)]
 pub(in crate::clients) struct BufferMemory {
@@ -38,18 +46,24 @@ impl BufferMemory {
     pub(in crate::clients) fn update(&mut self, conn: &mut Conn) {
         let fixed = CONNECTION_BYTES + conn.tls.as_ref().map_or(0, |_| TLS_BYTES);
         let now = ConnectionMemory {
-            connections: fixed + conn.inbound.capacity() + conn.backlog_bytes,
+            connections: fixed + conn.inbound.capacity() + conn.memory.backlog_bytes,
             unsent: conn.out.owned_bytes(),
         };
         self.release(conn);
         self.held.connections += now.connections;
         self.held.unsent += now.unsent;
-        conn.memory = now;
+        conn.memory.counted = now;
+    }
+
+    /// Updates a connection that has `bytes` of delayed requests outside its buffers.
+    pub(in crate::clients) fn update_with_backlog(&mut self, conn: &mut Conn, bytes: usize) {
+        conn.memory.backlog_bytes = bytes;
+        self.update(conn);
     }
 
     pub(super) fn release(&mut self, conn: &Conn) {
-        self.held.connections -= conn.memory.connections;
-        self.held.unsent -= conn.memory.unsent;
+        self.held.connections -= conn.memory.counted.connections;
+        self.held.unsent -= conn.memory.counted.unsent;
     }
 
     /// A socket is full.
@@ -92,10 +106,15 @@ impl IoThread<'_> {
         let (mut stalled_bytes, mut is_any_blocked) = (0, false);
         let mut largest: Vec<(usize, ConnId)> = Vec::new();
         for conn in self.conns.values() {
-            is_any_blocked |= conn.is_blocked;
-            let is_stalled = conn.is_blocked && now_ms - conn.last_sent_ms >= STALLED_MS;
+            is_any_blocked |= conn.readiness.is_blocked();
+            let is_stalled =
+                conn.readiness.is_blocked() && conn.activity.since_sent_ms(now_ms) >= STALLED_MS;
             let shared = if is_stalled { conn.out.shared_bytes() } else { 0 };
-            let unsent = if conn.is_blocked || conn.is_paused { conn.memory.unsent } else { 0 };
+            let unsent = if conn.readiness.is_blocked() || conn.pacing.is_paused() {
+                conn.memory.counted.unsent
+            } else {
+                0
+            };
             stalled_bytes += shared;
             let bytes = conn.inbound.capacity() + unsent + shared;
             if bytes >= CLOSED_MIN_BYTES {

@@ -8,15 +8,12 @@ use tracing::{debug, info, warn};
 
 use super::thread::IoThread;
 use crate::clients::connection::close_cause::CloseCause;
-use crate::clients::connection::state::{Conn, Phase};
 use crate::clients::requests::handler::{count_responses, spliced_bytes};
 use crate::limits::is_read;
 use crate::observe::metrics::{CoreRound, Counter};
 
 /// Up to this size a connection's events are copied at once, so that it keeps no batch in memory.
 const COPIED_EVENTS_MAX_BYTES: usize = 512;
-/// A connection with more unsent events is sent new ones at the rate at which they come.
-const EVENTS_BEHIND_BYTES: usize = 4 << 20;
 
 impl IoThread<'_> {
     /// Delivers a batch from the core, in order.
@@ -90,8 +87,10 @@ impl IoThread<'_> {
             self.close_for(id, &CloseCause::WatchMemory);
             return true;
         }
-        conn.is_closing |= reply.close;
-        let has_pending_input = has_pending_input(conn);
+        if reply.close {
+            conn.lifecycle.close_after_flush();
+        }
+        let has_pending_input = conn.has_pending_input();
         self.mark_dirty(id);
         if has_pending_input {
             self.reschedule(id);
@@ -136,20 +135,19 @@ impl IoThread<'_> {
                     "Established session {session} with negotiated timeout {timeout_ms} for \
                      client {address}"
                 );
-                conn.session = Some(session);
-                conn.timeout_ms = timeout_ms;
-                conn.phase = Phase::Ready;
-                if !conn.renews {
+                conn.activity.negotiated(timeout_ms);
+                let is_created = conn.lifecycle.establish(session);
+                if is_created {
                     let op = OpCode::CreateSession;
                     self.handler.answered(conn, op, 0, zxid, false, received_us);
                 }
             }
             None => {
                 info!("Invalid session for client {address}, probably expired");
-                conn.is_closing = true;
+                conn.lifecycle.close_after_flush();
             }
         }
-        let has_pending_input = has_pending_input(conn);
+        let has_pending_input = conn.has_pending_input();
         self.mark_dirty(id);
         if has_pending_input {
             self.reschedule(id);
@@ -159,20 +157,19 @@ impl IoThread<'_> {
     fn events(&mut self, id: ConnId, mut events: EventCursor) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         let bytes = events.bytes();
-        if bytes <= COPIED_EVENTS_MAX_BYTES && !conn.is_unverified {
-            events.take(usize::MAX, (&self.shared.rules, &conn.ids), |frame| {
+        if bytes <= COPIED_EVENTS_MAX_BYTES && !conn.logins.is_unverified() {
+            events.take(usize::MAX, (&self.shared.rules, conn.identities.ids()), |frame| {
                 conn.out.buffer().extend_from_slice(frame);
-                conn.unsent_event_bytes += frame.len();
+                conn.pacing.event_copied(frame.len());
                 conn.stats.sent += 1;
                 self.handler.local_stats.event(frame.len());
             });
             self.memory.update(conn);
         } else {
-            // This slows the thread down, and with it the writers: the backlog stays bounded.
-            if !conn.is_blocked && conn.out.event_backlog_bytes() > EVENTS_BEHIND_BYTES {
-                conn.extra_send_bytes = EVENTS_BEHIND_BYTES.min(conn.extra_send_bytes + bytes);
+            if !conn.readiness.is_blocked() {
+                conn.pacing.keep_up_with(bytes, &conn.out);
             }
-            conn.out.push_events(events, conn.ids.clone());
+            conn.out.push_events(events, conn.identities.ids().clone());
         }
         if conn.has_event_backlog() {
             warn!(
@@ -182,7 +179,7 @@ impl IoThread<'_> {
                 conn.out.owned_bytes() + conn.out.shared_bytes()
             );
             self.close(id);
-        } else if conn.extra_send_bytes > 0 {
+        } else if conn.pacing.is_behind() {
             self.mark_dirty(id);
         } else {
             self.send_in_background(id);
@@ -198,8 +195,8 @@ impl IoThread<'_> {
                  ours, client must try another server"
             ),
             // A client that noticed the close would reconnect, and take the session back.
-            CloseReason::Moved if conn.fence.with_core() == 0 && !has_pending_input(conn) => {
-                conn.has_moved = true;
+            CloseReason::Moved if conn.fence.with_core() == 0 && !conn.has_pending_input() => {
+                conn.lifecycle.session_moved();
                 self.handler.release_limits(conn);
                 return self.remove_watches(id);
             }
@@ -226,7 +223,8 @@ impl IoThread<'_> {
 
     fn report(&mut self, id: ConnId) {
         if let Some(conn) = self.conns.get(&id) {
-            self.core.post(Input::Activity { conn: id, last_seen_ms: conn.last_seen_ms });
+            self.core
+                .post(Input::Activity { conn: id, last_seen_ms: conn.activity.last_seen_ms() });
         }
     }
 
@@ -234,7 +232,7 @@ impl IoThread<'_> {
     fn report_active(&mut self) {
         let now_ms = self.now_ms();
         let since_ms = std::mem::replace(&mut self.reported_ms, now_ms);
-        let active = self.conns.values().filter(|conn| conn.last_seen_ms >= since_ms);
+        let active = self.conns.values().filter(|conn| conn.activity.last_seen_ms() >= since_ms);
         let conns: Vec<ConnId> = active.map(|conn| conn.id).collect();
         if !conns.is_empty() {
             self.core.post(Input::Active { conns });
@@ -251,11 +249,6 @@ struct Reply {
     round: CoreRound,
     close: bool,
     effects: Option<Box<peer::Effects>>,
-}
-
-/// Whether the connection has input for which no readiness event will come.
-fn has_pending_input(conn: &Conn) -> bool {
-    conn.is_held || conn.is_readable
 }
 
 /// The error in the first frame's header. A reply that is preceded by events has none.

@@ -10,18 +10,14 @@ use proto::jute::Reader;
 use proto::{OpCode, RequestHeader};
 use tracing::{debug, warn};
 
-use super::thread::{IoThread, SCRATCH_BYTES};
+use super::thread::IoThread;
 use super::turns::Turn;
 use crate::clients::connection::close_cause::CloseCause;
-use crate::clients::connection::state::{Conn, Phase};
+use crate::clients::connection::schedule::ReadQueue;
+use crate::clients::connection::state::Conn;
 use crate::clients::requests::handler::Step;
 use crate::observe::metrics::Counter;
-use crate::system::MUST_READ_UNTIL_WOULD_BLOCK;
 
-/// A partial frame up to this size is copied in front of the next read, to keep it contiguous.
-pub(in crate::clients) const KEPT_IN_SCRATCH_MAX: usize = SCRATCH_BYTES / 2;
-/// An empty buffer of up to this size is kept.
-const INBOUND_KEPT_BYTES: usize = 256;
 /// The core runs early once this many requests are waiting for it.
 const CORE_BATCH: usize = 128;
 /// About what one turn serves.
@@ -33,15 +29,11 @@ const ROTATION_STEP: usize = 7919;
 impl IoThread<'_> {
     /// Schedules a connection to be processed without a readiness event.
     pub(in crate::clients) fn reschedule(&mut self, id: ConnId) {
-        if let Some(conn) = self.conns.get_mut(&id)
-            && !conn.is_queued
-        {
-            conn.is_queued = true;
-            // Thousands may ask again and again whether their password has been checked.
-            match conn.is_heavy || conn.awaits_hash || conn.is_unverified {
-                true => self.background.receiving.push_back(id),
-                false => self.rescheduled.push(id),
-            }
+        let Some(conn) = self.conns.get_mut(&id) else { return };
+        match conn.schedule.queue_read(conn.logins.polls_for_hash()) {
+            Some(ReadQueue::Foreground) => self.rescheduled.push(id),
+            Some(ReadQueue::Background) => self.background.receiving.push_back(id),
+            None => {}
         }
     }
 
@@ -57,7 +49,7 @@ impl IoThread<'_> {
 
     pub(super) fn pump_queued(&mut self, id: ConnId) {
         if let Some(conn) = self.conns.get_mut(&id) {
-            conn.is_queued = false;
+            conn.schedule.read_dequeued();
             self.pump(id);
         }
     }
@@ -68,19 +60,17 @@ impl IoThread<'_> {
             return;
         }
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        if conn.has_moved {
+        if conn.lifecycle.has_moved() {
             return self.close(id);
         }
-        if conn.phase == Phase::Word || !self.handler.may_read(conn) {
+        if conn.lifecycle.is_word() || !self.handler.may_read(conn) {
             return;
         }
-        if conn.is_held {
-            let bytes = std::mem::take(&mut conn.inbound);
-            conn.is_held = false;
+        if let Some(bytes) = conn.inbound.take_held() {
             self.process_frames(id, bytes.into());
-        } else if conn.is_readable {
+        } else if conn.readiness.is_readable() {
             let mut scratch = std::mem::take(&mut self.scratch);
-            let room = prepend_partial_frame(conn, &mut scratch);
+            let room = conn.inbound.prepare_read(&mut scratch);
             let received = match conn.tls {
                 None => receive(conn, room),
                 Some(_) => self.receive_secure(id, room),
@@ -97,8 +87,7 @@ impl IoThread<'_> {
             self.run_core();
         }
         self.poll_quorum_if_overdue();
-        let has_more =
-            |conn: &Conn| (conn.is_readable || conn.is_held) && self.handler.may_read(conn);
+        let has_more = |conn: &Conn| conn.has_pending_input() && self.handler.may_read(conn);
         if self.conns.get(&id).is_some_and(|conn| has_more(conn)) {
             self.reschedule(id);
         }
@@ -108,19 +97,10 @@ impl IoThread<'_> {
     fn process_received(&mut self, id: ConnId, scratch: &[u8], count: usize) {
         let now_ms = self.now_ms();
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        conn.last_seen_ms = now_ms;
-        conn.last_io_ms = now_ms;
+        conn.activity.received(now_ms);
         conn.timing.received(self.handler.now_us);
-        conn.barrier.invalidate();
-        if conn.inbound.len() <= KEPT_IN_SCRATCH_MAX {
-            let filled = conn.inbound.len() + count;
-            conn.inbound.clear();
-            self.process_frames(id, scratch[..filled].into());
-        } else {
-            let mut bytes = std::mem::take(&mut conn.inbound);
-            bytes.extend_from_slice(&scratch[..count]);
-            self.process_frames(id, bytes.into());
-        }
+        let bytes = conn.inbound.received(scratch, count);
+        self.process_frames(id, bytes);
     }
 
     /// Processes complete frames and keeps the rest.
@@ -141,7 +121,7 @@ impl IoThread<'_> {
                 }
                 Step::Partial => break,
                 Step::Held => {
-                    conn.is_held = true;
+                    conn.inbound.hold();
                     break;
                 }
                 Step::Close(reason) => {
@@ -152,22 +132,9 @@ impl IoThread<'_> {
         }
         drop(tree);
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        conn.is_heavy = self.handler.turn.is_used_up(&shared.clock);
-        match bytes {
-            Cow::Borrowed(bytes) => conn.inbound.extend_from_slice(&bytes[at..]),
-            // A large frame that arrives in pieces is not copied again for each.
-            Cow::Owned(mut bytes) => {
-                bytes.drain(..at);
-                if at > 0 {
-                    bytes.shrink_to(2 * bytes.len());
-                }
-                conn.inbound = bytes;
-            }
-        }
-        if conn.inbound.is_empty() && conn.inbound.capacity() > INBOUND_KEPT_BYTES {
-            conn.inbound = Vec::new();
-        }
-        if !conn.out.is_empty() || conn.is_closing {
+        conn.schedule.turn_ended(self.handler.turn.is_used_up(&shared.clock));
+        conn.inbound.keep_rest(bytes, at);
+        if !conn.out.is_empty() || conn.lifecycle.is_closing() {
             self.mark_dirty(id);
         } else {
             self.memory.update(conn);
@@ -224,27 +191,12 @@ pub(in crate::clients) enum Received {
     Failed(io::Error),
 }
 
-/// Copies a small partial frame to the front of `scratch`; returns the space after it.
-fn prepend_partial_frame<'s>(conn: &Conn, scratch: &'s mut [u8]) -> &'s mut [u8] {
-    let kept = match conn.inbound.len() {
-        kept if kept <= KEPT_IN_SCRATCH_MAX => {
-            scratch[..kept].copy_from_slice(&conn.inbound);
-            kept
-        }
-        _ => 0,
-    };
-    &mut scratch[kept..]
-}
-
 /// Reads once.
 pub(in crate::clients) fn receive(conn: &mut Conn, room: &mut [u8]) -> Received {
     match read(&conn.socket, room) {
         Ok(0) => Received::End,
         Ok(count) => {
-            // Readiness is edge-triggered: a full buffer may have left bytes behind, and a reported
-            // end of stream is not reported again.
-            conn.is_readable =
-                count == room.len() || conn.is_half_closed || MUST_READ_UNTIL_WOULD_BLOCK;
+            conn.readiness.has_read(count == room.len());
             Received::Bytes(count)
         }
         Err(error) => conn.not_received(error),
@@ -266,7 +218,7 @@ impl Conn {
         if error.kind() != ErrorKind::WouldBlock {
             return Received::Failed(error);
         }
-        self.is_readable = false;
+        self.readiness.read_would_block();
         Received::Nothing
     }
 }

@@ -1,11 +1,12 @@
 //! The event loop of an I/O thread: reading, writing, and fair turns among connections.
 
-mod buffer_memory;
+pub(super) mod buffer_memory;
 mod deliver;
 pub(super) mod inbound;
 pub(super) mod inbox;
 mod outbound;
 mod quorum_conns;
+pub(super) mod receive_buffer;
 pub(super) mod send_buffer;
 pub(super) mod thread;
 pub(super) mod turns;

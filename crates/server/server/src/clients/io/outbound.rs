@@ -8,10 +8,8 @@ use tracing::debug;
 
 use super::send_buffer::LimitedWriter;
 use super::thread::IoThread;
-use crate::clients::connection::state::Phase;
+use crate::clients::connection::pacing::TURN_BYTES;
 
-/// What a connection sends in one turn.
-const TURN_BYTES: usize = 128 << 10;
 /// Java sends long answers in pieces of this size, and counts each as a packet.
 const WORD_CHUNK_BYTES: usize = 8192;
 
@@ -19,9 +17,8 @@ const WORD_CHUNK_BYTES: usize = 8192;
 impl IoThread<'_> {
     pub(in crate::clients) fn mark_dirty(&mut self, id: ConnId) {
         if let Some(conn) = self.conns.get_mut(&id)
-            && !conn.is_dirty
+            && conn.schedule.queue_flush()
         {
-            conn.is_dirty = true;
             self.dirty.push(id);
         }
     }
@@ -31,7 +28,7 @@ impl IoThread<'_> {
         for at in 0..count {
             let id = self.dirty[at];
             if let Some(conn) = self.conns.get_mut(&id) {
-                conn.is_dirty = false;
+                conn.schedule.flush_dequeued();
                 self.flush(id);
             }
             self.poll_quorum_if_overdue();
@@ -42,16 +39,16 @@ impl IoThread<'_> {
     /// Schedules output that may wait for other connections.
     pub(super) fn send_in_background(&mut self, id: ConnId) {
         if let Some(conn) = self.conns.get_mut(&id)
-            && !(conn.is_dirty || conn.is_sending || conn.is_blocked)
+            && !conn.readiness.is_blocked()
+            && conn.schedule.queue_background_send()
         {
-            conn.is_sending = true;
             self.background.sending.push_back(id);
         }
     }
 
     pub(super) fn flush_queued(&mut self, id: ConnId) {
         if let Some(conn) = self.conns.get_mut(&id) {
-            conn.is_sending = false;
+            conn.schedule.background_send_dequeued();
             self.flush(id);
             self.poll_quorum_if_overdue();
         }
@@ -61,7 +58,8 @@ impl IoThread<'_> {
     pub(super) fn set_paused(&mut self, is_paused: bool) {
         self.is_paused = is_paused;
         if !is_paused {
-            let paused = self.conns.values().filter(|conn| conn.is_paused).map(|conn| conn.id);
+            let paused =
+                self.conns.values().filter(|conn| conn.pacing.is_paused()).map(|conn| conn.id);
             paused.collect::<Vec<_>>().into_iter().for_each(|id| self.mark_dirty(id));
         }
     }
@@ -70,17 +68,17 @@ impl IoThread<'_> {
     fn flush(&mut self, id: ConnId) {
         let now_ms = self.now_ms();
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        if conn.is_paused {
+        if conn.pacing.is_paused() {
             conn.timing.resumed(self.handler.now_us);
         }
-        conn.is_paused = self.is_paused && matches!(conn.phase, Phase::Connecting | Phase::Ready);
+        conn.pacing.set_paused(self.is_paused && conn.lifecycle.is_known_to_core());
         // Which events it may see depends on the password that is being checked.
-        let awaits_password = conn.is_unverified && conn.out.has_queue();
-        if conn.is_blocked || conn.is_paused || awaits_password {
+        let awaits_password = conn.logins.is_unverified() && conn.out.has_queue();
+        if conn.readiness.is_blocked() || conn.pacing.is_paused() || awaits_password {
             return self.memory.update(conn);
         }
         let was_slow = conn.is_slow_reader();
-        let turn_bytes = TURN_BYTES + std::mem::take(&mut conn.extra_send_bytes);
+        let turn_bytes = conn.pacing.begin_turn();
         // A refill may end with a frame that goes a little beyond the turn.
         let limit = turn_bytes + TURN_BYTES / 8;
         let mut socket = LimitedWriter { socket: &conn.socket, left: limit };
@@ -97,24 +95,24 @@ impl IoThread<'_> {
         });
         let left = socket.left;
         if left < limit {
-            (conn.last_sent_ms, conn.last_io_ms) = (now_ms, now_ms);
+            conn.activity.sent(now_ms);
             self.handler.account_sent(conn, limit - left);
             self.handler.time_sent(conn, limit - left);
         }
-        conn.unsent_event_bytes = conn.unsent_event_bytes.min(conn.out.owned_bytes());
+        conn.pacing.end_turn(conn.out.owned_bytes());
         self.memory.update(conn);
         let resumes = was_slow && !conn.is_slow_reader();
         if resumes {
-            conn.timing.held_by_replies(conn.is_readable);
+            conn.timing.held_by_replies(conn.readiness.is_readable());
         }
         match flushed {
             Ok(Flushed::All) if !conn.out.has_queue() => {
-                if conn.is_closing {
+                if conn.lifecycle.is_closing() {
                     self.close(id);
                 }
             }
             Ok(Flushed::Blocked) if left > 0 => {
-                conn.is_blocked = true;
+                conn.readiness.write_would_block();
                 self.memory.blocked(now_ms);
             }
             Ok(_) => self.send_in_background(id),
@@ -141,14 +139,14 @@ impl IoThread<'_> {
         self.handler.account_closed(&mut conn);
         self.handler.time_closed(&mut conn);
         self.handler.limits.closed(&conn.in_flight);
-        if matches!(conn.phase, Phase::Connecting | Phase::Ready) {
+        if conn.lifecycle.is_known_to_core() {
             self.remove_watches(id);
             if conn.fence.with_core() > 0 {
                 self.closed_with_requests.insert(id, conn.fence.with_core());
             }
             // The connection's requests must reach the core before its close.
             self.post_requests();
-            let last_seen_ms = conn.last_seen_ms;
+            let last_seen_ms = conn.activity.last_seen_ms();
             self.core.post(Input::Closed { conn: id, last_seen_ms });
         }
         debug!(
@@ -162,7 +160,7 @@ impl IoThread<'_> {
     pub(super) fn word_answer(&mut self, id: ConnId, answer: &[u8]) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         conn.out.buffer().extend_from_slice(answer);
-        conn.is_closing = true;
+        conn.lifecycle.close_after_flush();
         let chunks = answer.len().div_ceil(WORD_CHUNK_BYTES) as u64;
         conn.stats.sent += chunks;
         self.handler.local_stats.packets_sent += chunks;

@@ -20,7 +20,8 @@ use super::turns::{Background, Turn};
 use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::expiry::Expiry;
 use crate::clients::connection::info::ConnInfo;
-use crate::clients::connection::state::{Conn, Phase};
+use crate::clients::connection::schedule::Schedule;
+use crate::clients::connection::state::Conn;
 use crate::clients::context::Clients;
 use crate::clients::observe::accounting::ThreadLoad;
 use crate::clients::observe::audit::Audit;
@@ -303,8 +304,9 @@ impl<'a> IoThread<'a> {
         let timeout_ms = self.shared.config.listeners.sessionless_timeout_ms as i32;
         let now_ms = self.now_ms();
         let mut conn = Conn::new(id, socket, address, timeout_ms, now_ms);
-        // A TLS handshake costs more than a turn.
-        conn.is_heavy = tls.is_some();
+        if tls.is_some() {
+            conn.schedule = Schedule::heavy();
+        }
         conn.tls = tls;
         conn.is_on_secure_port = kind == ListenerKind::Secure;
         self.memory.update(&mut conn);
@@ -315,20 +317,18 @@ impl<'a> IoThread<'a> {
 
     fn ready(&mut self, id: ConnId, readable: bool, writable: bool, half_closed: bool) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        if !conn.is_readable {
-            conn.timing.readable_us = self.handler.now_us;
+        if !conn.readiness.is_readable() {
+            conn.timing.became_readable(self.handler.now_us);
         }
-        conn.is_readable |= readable;
-        conn.is_half_closed |= half_closed;
-        let is_heavy = conn.is_heavy;
-        if writable && conn.is_blocked {
-            conn.is_blocked = false;
+        conn.readiness.polled(readable, half_closed);
+        let is_heavy = conn.schedule.is_heavy();
+        if writable && conn.readiness.unblock() {
             self.send_in_background(id);
         }
-        match (readable, is_heavy) {
-            (true, false) => self.pump(id),
-            (true, true) => self.reschedule(id),
-            (false, _) => {}
+        if readable && is_heavy {
+            self.reschedule(id);
+        } else if readable {
+            self.pump(id);
         }
     }
 
@@ -385,7 +385,7 @@ impl<'a> IoThread<'a> {
     fn resume_stalled(&mut self) {
         for id in std::mem::take(&mut self.handler.stalled) {
             if let Some(conn) = self.conns.get_mut(&id) {
-                conn.is_stalled = false;
+                conn.stall.end();
                 self.reschedule(id);
             }
         }
@@ -396,7 +396,7 @@ impl<'a> IoThread<'a> {
         let mut admitted = Vec::new();
         self.handler.limits.admit_waiting_writes(|id| {
             let Some(conn) = self.conns.get_mut(&id) else { return false };
-            conn.is_stalled = false;
+            conn.stall.end();
             conn.in_flight.admit_write();
             admitted.push(id);
             true
@@ -406,7 +406,7 @@ impl<'a> IoThread<'a> {
 
     fn close_if_idle(&mut self, id: ConnId, now_ms: i64) {
         let Some(conn) = self.conns.get(&id) else { return };
-        let due_ms = self.expiry.round_up(conn.last_io_ms + i64::from(conn.timeout_ms));
+        let due_ms = self.expiry.round_up(conn.activity.idle_deadline_ms());
         if due_ms > now_ms {
             self.expiry.put(id, due_ms);
             return;
@@ -419,23 +419,25 @@ impl<'a> IoThread<'a> {
 
     /// Bytes that trickle in do not extend the time for the handshake.
     fn close_if_new(&mut self, id: ConnId) {
-        let Some(conn) = self.conns.get(&id).filter(|conn| conn.phase == Phase::New) else {
+        let Some(conn) = self.conns.get(&id).filter(|conn| conn.lifecycle.is_new()) else {
             return;
         };
         info!(
             "Closing the connection of {}: no handshake within {} ms (nio.sessionlessCnxnTimeout)",
             net::java_address(conn.address),
-            conn.timeout_ms
+            conn.activity.timeout_ms()
         );
         self.shared.metrics.count(Counter::SessionlessConnectionsExpired, 1);
         self.close(id);
     }
 
     fn describe(&self) -> Vec<ConnInfo> {
-        let info = |conn: &Conn| {
-            conn.info(self.expiry.round_up(conn.last_io_ms + i64::from(conn.timeout_ms)))
-        };
-        self.conns.values().filter(|conn| !conn.has_moved).map(|conn| info(conn)).collect()
+        let info = |conn: &Conn| conn.info(self.expiry.round_up(conn.activity.idle_deadline_ms()));
+        self.conns
+            .values()
+            .filter(|conn| !conn.lifecycle.has_moved())
+            .map(|conn| info(conn))
+            .collect()
     }
 
     pub(in crate::clients) fn now_ms(&self) -> i64 {

@@ -9,7 +9,7 @@ use peer::auth::Rules;
 use proto::jute::Reader;
 use proto::{OpClass, OpCode, RequestHeader};
 
-use crate::clients::connection::state::{Conn, Phase};
+use crate::clients::connection::state::Conn;
 use crate::clients::io::thread::IoThread;
 use crate::clients::requests::handler::{Asked, RequestHandler};
 use crate::observe::load::{ClientLabel, Recorder, Usage, for_each_part, subtrees};
@@ -72,7 +72,7 @@ impl RequestHandler<'_> {
         self.usage(conn).bytes_in += 4 + frame.len() as u64;
         let mut reader = Reader::new(frame);
         let Ok(header) = RequestHeader::decode(&mut reader) else { return };
-        let is_request = conn.phase == Phase::Ready;
+        let is_request = conn.lifecycle.is_ready();
         let Some(op) = OpCode::from_code(header.op).filter(|_| is_request) else { return };
         let (xid, body) = (header.xid, reader.remaining());
         self.note_dialect(conn, op, body);
@@ -199,8 +199,10 @@ impl IoThread<'_> {
     /// Brings the server's history up to date, and lists the connections that have a session.
     pub(in crate::clients) fn describe_load(&mut self) -> Vec<(ConnId, Arc<ClientLabel>)> {
         self.publish_load();
-        let conns =
-            self.conns.values_mut().filter(|conn| conn.session.is_some() && !conn.has_moved);
+        let conns = self
+            .conns
+            .values_mut()
+            .filter(|conn| conn.lifecycle.session().is_some() && !conn.lifecycle.has_moved());
         conns.map(|conn| (conn.id, label(conn, &self.shared.rules).clone())).collect()
     }
 
@@ -216,8 +218,9 @@ impl IoThread<'_> {
 }
 
 fn label<'c>(conn: &'c mut Conn, rules: &Rules) -> &'c Arc<ClientLabel> {
-    let (session, count) = (conn.session.unwrap_or_default(), conn.ids.len());
+    let (session, count) = (conn.session_id(), conn.identities.ids().len());
     conn.load.label.take_if(|(label, ids)| label.session != session || *ids != count);
-    let new = || (Arc::new(ClientLabel::new(session, conn.address, &conn.ids, rules)), count);
+    let new =
+        || (Arc::new(ClientLabel::new(session, conn.address, conn.identities.ids(), rules)), count);
     &conn.load.label.get_or_insert_with(new).0
 }

@@ -66,11 +66,15 @@ impl Audit {
         let mut reader = Reader::with_limits(body, shared.limits);
         let Ok(request) = Request::decode_in(shared.dialect, op, &mut reader) else { return };
         let (changes, acl) = describe(&request);
-        let asked =
-            PendingRequest { op, user: audit::user(&shared.rules, &conn.ids), acl, changes };
+        let asked = PendingRequest {
+            op,
+            user: audit::user(&shared.rules, conn.identities.ids()),
+            acl,
+            changes,
+        };
         let disconnects = self.disconnects;
         let trail = self.trails.entry(conn.id).or_insert_with(|| Trail {
-            session: conn.session.unwrap_or_default(),
+            session: conn.session_id(),
             ip: conn.ip(),
             disconnects,
             asked: VecDeque::new(),

@@ -27,11 +27,11 @@ const SPARE_FORWARDED_MAX: usize = 256;
 #[derive(Debug)]
 pub(in crate::clients) struct ConnTiming {
     /// Since when the socket has had the bytes that are still to be read.
-    pub(in crate::clients) readable_us: i64,
+    readable_us: i64,
     /// When the frames arrived that are being processed.
-    pub(in crate::clients) arrived_us: i64,
+    arrived_us: i64,
     /// What those frames have waited for.
-    pub(in crate::clients) held_by: Stage,
+    held_by: Stage,
     /// The same for the bytes that are still to be read.
     unread_held_by: Stage,
     /// `None` while it is idle.
@@ -94,6 +94,33 @@ impl ConnTiming {
             held_by: Stage::Queue,
             unread_held_by: Stage::Queue,
             queues: None,
+        }
+    }
+
+    /// The socket had nothing to read until now.
+    pub(in crate::clients) fn became_readable(&mut self, now_us: i64) {
+        self.readable_us = now_us;
+    }
+
+    /// The next frames come from the backlog of a delayed connection.
+    pub(in crate::clients) fn taken_from_backlog(&mut self, arrived_us: i64) {
+        self.arrived_us = arrived_us;
+    }
+
+    /// When the frames arrived that are being processed.
+    pub(in crate::clients) fn arrived_us(&self) -> i64 {
+        self.arrived_us
+    }
+
+    /// The next request waits for the rate of a tenant.
+    pub(in crate::clients) fn held_by_limit(&mut self) {
+        self.held_by = Stage::Limit;
+    }
+
+    /// The next request waits for a read barrier. An earlier cause of its wait keeps the blame.
+    pub(in crate::clients) fn held_by_barrier(&mut self) {
+        if self.held_by == Stage::Queue {
+            self.held_by = Stage::Leader;
         }
     }
 
@@ -248,7 +275,7 @@ impl RequestHandler<'_> {
 
     /// A client that gives up has often waited the longest.
     pub(in crate::clients) fn time_closed(&mut self, conn: &mut Conn) {
-        if conn.is_paused {
+        if conn.pacing.is_paused() {
             conn.timing.resumed(self.now_us);
         }
         self.end_unsent(conn, false);
@@ -290,8 +317,13 @@ impl RequestHandler<'_> {
         if self.shared.slow_requests.is_slow(times.total_us()) {
             self.shared.slow_requests.add(times.total_us(), self.now_us, || {
                 let path = Vec::from_iter(queues.unsent_paths.range(path.clone()).copied());
-                let session = conn.session.unwrap_or_default();
-                let client = ClientLabel::new(session, conn.address, &conn.ids, &self.shared.rules);
+                let session = conn.lifecycle.session().unwrap_or_default();
+                let client = ClientLabel::new(
+                    session,
+                    conn.address,
+                    conn.identities.ids(),
+                    &self.shared.rules,
+                );
                 Ended {
                     op,
                     path: String::from_utf8_lossy(&path).into(),

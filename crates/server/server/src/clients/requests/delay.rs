@@ -153,23 +153,25 @@ impl RequestHandler<'_> {
             // Backlogs leave as much room as they take, so that no connection is closed for them.
             && self.shared.memory.buffer_excess(server_bytes) == 0
             && delay.backlog.as_ref().is_none_or(Backlog::accepts_more)
-            && !conn.is_closing
+            && !conn.lifecycle.is_closing()
             && !conn.is_slow_reader()
     }
 
     fn keep_alive(&mut self, conn: &mut Conn, delay: &mut Delay) {
-        let (now_ms, timeout_ms) = (self.now_us / 1000, i64::from(conn.timeout_ms));
+        let (now_ms, timeout_ms) = (self.now_us / 1000, i64::from(conn.activity.timeout_ms()));
         delay.tick_us = self.now_us + (timeout_ms * 1000 / TICKS_PER_TIMEOUT).max(1000);
-        if conn.is_closing || conn.is_slow_reader() {
+        if conn.lifecycle.is_closing() || conn.is_slow_reader() {
             return;
         }
-        let may_hide_pings = conn.is_readable && !self.may_read_ahead(conn, delay);
+        let may_hide_pings = conn.readiness.is_readable() && !self.may_read_ahead(conn, delay);
         if may_hide_pings || !delay.pings_while_waiting {
-            conn.last_seen_ms = now_ms;
+            conn.activity.touch_session(now_ms);
         }
         // A client that is logging in takes any reply for that of its login.
-        let is_logging_in = conn.login_ready_us.is_some() || conn.awaits_hash;
-        if !is_logging_in && (may_hide_pings || now_ms - conn.last_sent_ms >= timeout_ms / 3) {
+        let is_logging_in = conn.logins.is_logging_in();
+        if !is_logging_in
+            && (may_hide_pings || conn.activity.since_sent_ms(now_ms) >= timeout_ms / 3)
+        {
             self.send_ping_reply(conn);
         }
     }
@@ -202,28 +204,26 @@ impl IoThread<'_> {
             delay.wait = None;
         }
         let may_proceed = delay.wait.is_none() && handler.may_read(conn);
-        if may_proceed && conn.inbound.is_empty() {
-            conn.barrier.invalidate();
-        }
         if let Some(backlog) = &mut delay.backlog
             && may_proceed
             && conn.inbound.is_empty()
         {
-            let arrived_us = backlog.take(delay.turn_frames, &mut conn.inbound);
-            conn.timing.arrived_us = arrived_us.unwrap_or(handler.now_us);
+            let arrived_us = conn.inbound.refill(|bytes| backlog.take(delay.turn_frames, bytes));
+            conn.timing.taken_from_backlog(arrived_us.unwrap_or(handler.now_us));
             delay.turn_frames = (delay.turn_frames * 2).min(TURN_FRAMES_MAX);
         }
-        let has_work = may_proceed || (conn.is_readable && handler.may_read_ahead(conn, &delay));
+        let has_work =
+            may_proceed || (conn.readiness.is_readable() && handler.may_read_ahead(conn, &delay));
         // Whatever frees the connection, such as a reply, then reschedules it.
-        conn.is_held = true;
-        conn.backlog_bytes = delay.backlog_bytes();
+        conn.inbound.hold();
         if may_proceed && conn.inbound.is_empty() {
-            conn.inbound = delay.backlog.map(Backlog::into_tail).unwrap_or_default();
-            conn.backlog_bytes = 0;
+            let tail = delay.backlog.map(Backlog::into_tail).unwrap_or_default();
+            conn.inbound.refill(|bytes| *bytes = tail);
+            self.memory.update_with_backlog(conn, 0);
         } else {
+            self.memory.update_with_backlog(conn, delay.backlog_bytes());
             handler.delays.put(id, delay);
         }
-        self.memory.update(conn);
         if !conn.out.is_empty() {
             self.mark_dirty(id);
         }
@@ -237,11 +237,11 @@ impl IoThread<'_> {
     fn read_ahead(&mut self, id: ConnId, delay: &mut Delay) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         if delay.backlog.is_none() {
-            let received = std::mem::take(&mut conn.inbound);
-            let arrived_us = conn.timing.arrived_us;
+            let received = conn.inbound.take();
+            let arrived_us = conn.timing.arrived_us();
             self.handler.queue_behind(conn, delay, &received, arrived_us);
         }
-        if !conn.is_readable || !self.handler.may_read_ahead(conn, delay) {
+        if !conn.readiness.is_readable() || !self.handler.may_read_ahead(conn, delay) {
             return;
         }
         let mut scratch = std::mem::take(&mut self.scratch);
@@ -251,7 +251,7 @@ impl IoThread<'_> {
         };
         match (received, self.conns.get_mut(&id)) {
             (Received::Bytes(count), Some(conn)) => {
-                conn.last_seen_ms = self.handler.now_us / 1000;
+                conn.activity.touch_session(self.handler.now_us / 1000);
                 let arrived_us = conn.timing.take_readable_us(self.handler.now_us);
                 self.handler.queue_behind(conn, delay, &scratch[..count], arrived_us);
             }

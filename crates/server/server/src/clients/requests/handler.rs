@@ -17,7 +17,7 @@ use crate::access::PASSWORD_POLL;
 use crate::clients::authorization::AdminRequest;
 use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::info::Answered;
-use crate::clients::connection::state::{Conn, Phase};
+use crate::clients::connection::state::Conn;
 use crate::clients::context::Clients;
 use crate::clients::io::turns::Turn;
 use crate::clients::observe::accounting::ThreadLoad;
@@ -93,12 +93,11 @@ pub(in crate::clients) enum Taken {
 impl RequestHandler<'_> {
     /// Whether the connection may be read from now.
     pub(in crate::clients) fn may_read(&self, conn: &Conn) -> bool {
-        !conn.is_closing
-            && !conn.is_stalled
-            && matches!(conn.phase, Phase::New | Phase::Ready)
+        conn.lifecycle.takes_frames()
+            && !conn.stall.is_active()
             && !conn.is_slow_reader()
             // The core would send a reply for each slice.
-            && (conn.set_watches.is_none() || conn.fence.with_core() == 0)
+            && (!conn.set_watches.is_under_way() || conn.fence.with_core() == 0)
             && self.limits.allows_more(&conn.in_flight, conn.fence.with_core())
     }
 
@@ -115,7 +114,7 @@ impl RequestHandler<'_> {
             if self.turn.is_over() || !self.may_read(conn) {
                 return if rest.is_empty() { Step::Partial } else { Step::Held };
             }
-            if conn.set_watches.is_some()
+            if conn.set_watches.is_under_way()
                 || may_be_large_set_watches(conn, rest, self.shared.limits)
             {
                 match self.large_set_watches(conn, rest, at, tree) {
@@ -123,7 +122,7 @@ impl RequestHandler<'_> {
                     None => continue,
                 }
             }
-            if conn.phase == Phase::New && self.is_word(conn, rest) {
+            if conn.lifecycle.is_new() && self.is_word(conn, rest) {
                 *at = bytes.len();
                 return Step::Partial;
             }
@@ -133,9 +132,10 @@ impl RequestHandler<'_> {
                 Ok(FrameHead::Whole(frame)) => frame,
             };
             let unsent = conn.out.reply_bytes();
-            let taken = match conn.phase {
-                Phase::New => self.handshake(conn, frame),
-                _ => self.request(conn, frame, tree),
+            let taken = if conn.lifecycle.is_new() {
+                self.handshake(conn, frame)
+            } else {
+                self.request(conn, frame, tree)
             };
             match taken {
                 Taken::Yes => {
@@ -165,9 +165,9 @@ impl RequestHandler<'_> {
 
     /// Applies the checks that need only the length of an incomplete frame.
     fn partial(&self, conn: &mut Conn, rest: &[u8]) -> Step {
-        conn.stalled_us = None;
+        conn.stall.caught_up();
         let Some((head, _)) = rest.split_first_chunk::<4>() else { return Step::Partial };
-        if conn.phase == Phase::New && !self.shared.status.is_serving() {
+        if conn.lifecycle.is_new() && !self.shared.status.is_serving() {
             return Step::Close(CloseCause::NotServing);
         }
         let length = u32::from_be_bytes(*head) as usize;
@@ -195,11 +195,10 @@ impl RequestHandler<'_> {
             Some(OpCode::Sasl) => return self.sasl(conn, header.xid, body),
             _ => {}
         }
-        if conn.is_unverified {
+        if conn.logins.is_unverified() {
             return self.delay_until(conn, self.now_us + PASSWORD_POLL.as_micros() as i64);
         }
-        // The admin port has made this check for its own connections.
-        if !self.shared.rules.satisfies_enforcement(&conn.ids) && conn.http_origin.is_none() {
+        if !conn.identities.are_sufficient(&self.shared.rules) {
             return self.refuse_unauthenticated(conn, header.xid);
         }
         if !self.limits.has_room_for(frame.len()) {
@@ -254,7 +253,7 @@ impl RequestHandler<'_> {
             return taken;
         }
         if self.limits.queues(conn.id, &conn.in_flight, op, frame_bytes) {
-            conn.is_stalled = true;
+            conn.stall.begin();
             return Taken::Held;
         }
         if let Some(taken) = self.throttle_request(conn, xid, op, tree) {
@@ -272,7 +271,7 @@ impl RequestHandler<'_> {
         if admission == Some(Admission::Serve) {
             self.linearizable.reads += 1;
             // Its latency includes the barrier.
-            received_us = conn.last_seen_ms * 1000;
+            received_us = conn.activity.last_seen_ms() * 1000;
         }
         match (route, tree) {
             (Route::Here, Some(tree)) => self.read(conn, tree, request, received_us),
@@ -292,19 +291,16 @@ impl RequestHandler<'_> {
         received_us: i64,
     ) -> Taken {
         self.count_path(op, body);
+        let session = conn.session_id();
+        let (ids, grant_cache) = conn.identities.for_read(&self.shared.rules);
         let client = read::Client {
             conn: conn.id,
-            session: conn.session.unwrap_or_default(),
-            ids: &conn.ids,
+            session,
+            ids,
             rules: &self.shared.rules,
             limits: self.shared.limits,
             dialect: self.shared.dialect,
-            grant_cache: self
-                .shared
-                .rules
-                .access
-                .is_active()
-                .then(|| conn.grant_cache.get_or_insert_default().for_ids(&conn.ids)),
+            grant_cache,
             has_read_features: conn.has_read_features,
         };
         let out = conn.out.buffer();
@@ -317,7 +313,7 @@ impl RequestHandler<'_> {
         if is_error && self.has_lost_watches(op, served.err.code()) {
             return Taken::Close(CloseCause::WatchMemory);
         }
-        if conn.omits_reply {
+        if conn.set_watches.omits_reply() {
             if is_error {
                 return Taken::Close(CloseCause::Unreadable("setWatches request"));
             }
@@ -331,7 +327,7 @@ impl RequestHandler<'_> {
             self.local_stats.namespaces.read(op, body, reply, &self.shared.metrics);
         }
         conn.out.splice(start, served.splices);
-        if !conn.omits_reply {
+        if !conn.set_watches.omits_reply() {
             self.time_read(conn, op, body, self.copied_bytes + spliced);
         }
         self.answered(conn, op, xid, served.zxid, is_error, received_us);
@@ -376,10 +372,10 @@ impl RequestHandler<'_> {
         self.shared.stats.in_process.fetch_add(1, Relaxed);
         let request = Forwarded {
             conn: conn.id,
-            session: conn.session.unwrap_or_default(),
+            session: conn.session_id(),
             xid,
             op,
-            ids: conn.ids.clone(),
+            ids: conn.identities.ids().clone(),
             has_read_features: conn.has_read_features,
             received_us: self.now_us,
             body: 0..0,
@@ -445,7 +441,7 @@ fn refuse_delete_container(conn: &mut Conn) -> Taken {
         conn.session_text(),
         net::java_address(conn.address)
     );
-    conn.is_closing = true;
+    conn.lifecycle.close_after_flush();
     Taken::Yes
 }
 

@@ -8,7 +8,7 @@ use proto::OpCode;
 use super::handler::RequestHandler;
 use crate::clients::connection::state::Conn;
 use crate::clients::io::thread::IoThread;
-use crate::observe::metrics::{Counter, Metrics, Stage};
+use crate::observe::metrics::{Counter, Metrics};
 use crate::settings;
 use crate::shared::Shared;
 
@@ -48,12 +48,10 @@ impl RequestHandler<'_> {
             None if scope.covers(op, body, self.shared.limits) => op,
             None => return (op, None),
         };
-        let admission = queue.admit(conn.id, &mut conn.barrier);
+        let admission = conn.inbound.admit_read(conn.id, queue);
         if admission == Admission::Wait {
-            conn.is_stalled = true;
-            if conn.timing.held_by == Stage::Queue {
-                conn.timing.held_by = Stage::Leader;
-            }
+            conn.stall.begin();
+            conn.timing.held_by_barrier();
         }
         (op, Some(admission))
     }
@@ -64,7 +62,7 @@ impl IoThread<'_> {
     pub(in crate::clients) fn barrier_ended(&mut self, number: u64, is_confirmed: bool) {
         for id in self.handler.linearizable.queue.ended(number, is_confirmed) {
             if let Some(conn) = self.conns.get_mut(&id) {
-                conn.is_stalled = false;
+                conn.stall.end();
                 self.reschedule(id);
             }
         }

@@ -4,7 +4,7 @@ mod backlog;
 mod clickhouse;
 pub(super) mod delay;
 pub(super) mod handler;
-mod large_set_watches;
+pub(super) mod large_set_watches;
 pub(super) mod linearizable;
 mod tenant_limits;
 mod throttle;

@@ -7,12 +7,12 @@ use tree::DataTree;
 
 use super::delay::Wait;
 use super::handler::{Asked, RequestHandler, Taken};
-use crate::clients::connection::state::{Conn, Phase};
+use crate::clients::connection::state::Conn;
 use crate::clients::io::thread::IoThread;
 use crate::limits::tenants::{ConnLimits, Excess, Requester, Verdict};
 use crate::observe::events::EventType;
 use crate::observe::load::Usage;
-use crate::observe::metrics::{Counter, Stage};
+use crate::observe::metrics::Counter;
 
 /// The error above a count. Old clients fail on QUOTAEXCEEDED, which they do not know.
 const OVER_LIMIT: ErrorCode = ErrorCode::SystemError;
@@ -102,7 +102,7 @@ impl RequestHandler<'_> {
                         self.shared.events.count(EventType::Limit, excess.limit(), message);
                     }
                 }
-                conn.timing.held_by = Stage::Limit;
+                conn.timing.held_by_limit();
                 self.delay(conn, Wait::Until(until_us))
             }
             // Earlier requests are answered first, and may make room.
@@ -135,8 +135,8 @@ impl IoThread<'_> {
         let handler = &mut self.handler;
         handler.tenant_table = self.clients.tenant_limits.table();
         for conn in self.conns.values_mut() {
-            match (&handler.tenant_table, conn.phase) {
-                (Some(table), Phase::Connecting | Phase::Ready) if !conn.has_moved => {
+            match &handler.tenant_table {
+                Some(table) if conn.lifecycle.is_known_to_core() && !conn.lifecycle.has_moved() => {
                     let (limits, who) = limits_of(conn);
                     limits.rebind(table, who);
                 }
@@ -148,7 +148,7 @@ impl IoThread<'_> {
 }
 
 fn limits_of(conn: &mut Conn) -> (&mut ConnLimits, Requester<'_>) {
-    let (session, address) = (conn.session.unwrap_or_default(), conn.ip());
-    let who = Requester { conn: conn.id, session, address, ids: &conn.ids };
+    let (session, address) = (conn.session_id(), conn.ip());
+    let who = Requester { conn: conn.id, session, address, ids: conn.identities.ids() };
     (conn.tenant_limits.get_or_insert_default(), who)
 }

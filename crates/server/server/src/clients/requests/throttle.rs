@@ -24,14 +24,15 @@ impl RequestHandler<'_> {
             self.local_stats.unthrottled += 1;
             return None;
         };
-        let waited_ms = conn.stalled_us.map_or(0, |since_us| (self.now_us - since_us) / 1000);
-        let is_stale = throttle.stale_latency_check && waited_ms > i64::from(conn.timeout_ms);
+        let waited_ms = conn.stall.throttled_ms(self.now_us);
+        let is_stale =
+            throttle.stale_latency_check && waited_ms > i64::from(conn.activity.timeout_ms());
         if is_stale && throttle.drop_stale {
             self.shared.metrics.count(Counter::StaleRequestsDropped, 1);
             return Some(Taken::Close(CloseCause::Stale));
         }
         if self.shared.stats.in_process.load(Relaxed) >= i64::from(max) {
-            conn.stalled_us.get_or_insert(self.now_us);
+            conn.stall.throttled(self.now_us);
             self.shared.metrics.count(Counter::RequestThrottleWaitCount, 1);
             return Some(self.stall(conn));
         }
@@ -54,7 +55,7 @@ impl RequestHandler<'_> {
 
     /// Pauses reading from the connection until [`crate::clients::IoThread`] resumes it.
     fn stall(&mut self, conn: &mut Conn) -> Taken {
-        conn.is_stalled = true;
+        conn.stall.begin();
         self.stalled.push(conn.id);
         Taken::Held
     }

@@ -9,10 +9,10 @@ use tracing::debug;
 
 use super::session::Session;
 use crate::clients::connection::state::Conn;
-use crate::clients::io::inbound::{KEPT_IN_SCRATCH_MAX, Received, read, receive};
+use crate::clients::io::inbound::{Received, read, receive};
+use crate::clients::io::receive_buffer::KEPT_IN_SCRATCH_MAX;
 use crate::clients::io::thread::{IoThread, SCRATCH_BYTES};
 use crate::observe::metrics::Counter;
-use crate::system::MUST_READ_UNTIL_WOULD_BLOCK;
 
 /// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
@@ -51,10 +51,7 @@ impl IoThread<'_> {
             Err(error) => return conn.not_received(error),
         };
         let opened = tls.open(&self.ciphertext[..count], room);
-        conn.is_readable = count == CIPHERTEXT_BYTES
-            || conn.is_half_closed
-            || tls.has_ended
-            || MUST_READ_UNTIL_WOULD_BLOCK;
+        conn.readiness.has_read(count == CIPHERTEXT_BYTES || tls.has_ended);
         let is_handshake_done = tls.has_just_finished_handshake();
         if tls.session().is_some_and(|session| session.wants_write()) {
             self.mark_dirty(id);
@@ -95,7 +92,7 @@ impl IoThread<'_> {
         if let (Some(subject), Some(x509)) = (subject, &self.shared.rules.x509) {
             let address = net::java_address(conn.address);
             debug!("Authenticated Id '{subject}' for scheme 'x509' at {address}");
-            conn.add_ids(x509.ids(&subject));
+            conn.identities.add(x509.ids(&subject));
         }
         true
     }

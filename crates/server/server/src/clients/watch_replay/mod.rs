@@ -99,7 +99,7 @@ impl RequestHandler<'_> {
         };
         if is_waiting && (!belongs || conn.replay.unanswered_bytes > REQUESTS_MAX_BYTES) {
             replay.inbox.push(Message::Complete(conn.id));
-            conn.is_stalled = true;
+            conn.stall.begin();
             return Some(Taken::Held);
         }
         if op == OpCode::Ping {
@@ -110,7 +110,7 @@ impl RequestHandler<'_> {
         }
         if conn.fence.with_core() > 0 {
             // Replies are ordered, so the replay waits for the outstanding ones.
-            conn.is_stalled = true;
+            conn.stall.begin();
             self.stalled.push(conn.id);
             return Some(Taken::Held);
         }
@@ -118,15 +118,15 @@ impl RequestHandler<'_> {
         conn.replay.unanswered_bytes += size_of::<Message>() + body.len();
         replay.inbox.push(Message::Request {
             conn: conn.id,
-            ids: conn.ids.clone(),
-            timeout_ms: conn.timeout_ms,
+            ids: conn.identities.ids().clone(),
+            timeout_ms: conn.activity.timeout_ms(),
             received: replay.receipts.received_before(conn),
             request: Request {
                 xid,
                 op,
                 body: body.into(),
                 received_us: self.now_us,
-                omits_reply: conn.omits_reply,
+                omits_reply: conn.set_watches.omits_reply(),
             },
         });
         Some(Taken::Yes)
@@ -151,7 +151,7 @@ impl IoThread<'_> {
         conn.replay.unanswered -= replayed.answered.len();
         if conn.replay.unanswered == 0 {
             conn.replay.unanswered_bytes = 0;
-            conn.is_stalled = false;
+            conn.stall.end();
             self.reschedule(id);
         }
         self.mark_dirty(id);

@@ -35,13 +35,13 @@ struct Receipt {
 
 impl Receipts {
     pub(super) fn pinged(&self, conn: &mut Conn, shared: &Shared, now_ms: i64) {
-        let timeout_ms = i64::from(conn.timeout_ms);
+        let timeout_ms = i64::from(conn.activity.timeout_ms());
         if !conn.out.is_empty() {
             // A client that lags hears old events, which proves nothing about the marked ones.
             conn.replay.mark = None;
             return;
         }
-        if let (Some(mark), Some(session)) = (conn.replay.mark, conn.session) {
+        if let (Some(mark), Some(session)) = (conn.replay.mark, conn.lifecycle.session()) {
             if now_ms - mark.at_ms < timeout_ms {
                 return;
             }
@@ -60,7 +60,7 @@ impl Receipts {
     /// How far the session has received its events over earlier connections; 0 if unknown.
     pub(super) fn received_before(&self, conn: &Conn) -> Zxid {
         let receipts = self.lock();
-        let receipt = conn.session.and_then(|session| receipts.get(&session));
+        let receipt = conn.lifecycle.session().and_then(|session| receipts.get(&session));
         receipt.filter(|it| it.conn != conn.id).map_or(Zxid::ZERO, |it| it.zxid)
     }
 
