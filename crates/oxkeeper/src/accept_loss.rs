@@ -60,9 +60,10 @@ fn print(Accepted { last, recorded, kept }: &Accepted) {
             path.with_file_name(storage::SET_ASIDE_FOLDERS[0]).display()
         );
     }
-    match recorded > last {
-        true => println!("The history ends at {last}. It had reached at least {recorded}."),
-        false => println!("The history ends at {last}."),
+    if recorded > last {
+        println!("The history ends at {last}. It had reached at least {recorded}.")
+    } else {
+        println!("The history ends at {last}.")
     }
     println!("Start the server to continue from this history.");
 }

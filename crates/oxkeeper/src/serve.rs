@@ -184,10 +184,11 @@ fn start_and_serve(
 }
 
 fn refuse_arguments(args: &[String], problem: String) -> ExitCode {
-    match args.iter().any(|arg| arg == "--json") {
-        true => Output { name: "server", is_json: true, is_quiet: false }
-            .failure(&command_line::Failure::invalid(problem)),
-        false => eprintln!("oxkeeper: {problem}"),
+    if args.iter().any(|arg| arg == "--json") {
+        Output { name: "server", is_json: true, is_quiet: false }
+            .failure(&command_line::Failure::invalid(problem))
+    } else {
+        eprintln!("oxkeeper: {problem}")
     }
     ExitCode::from(Code::InvalidInvocation.code())
 }
@@ -373,9 +374,10 @@ impl Banner {
     }
 
     fn console_url(&self, admin: SocketAddr) -> String {
-        let host = match admin.ip().is_unspecified() {
-            true => format!("localhost:{}", admin.port()),
-            false => admin.to_string(),
+        let host = if admin.ip().is_unspecified() {
+            format!("localhost:{}", admin.port())
+        } else {
+            admin.to_string()
         };
         format!("{}://{host}/console/", self.scheme)
     }
@@ -388,9 +390,10 @@ impl Banner {
         }
         // Test containers wait for Java's line, and connect at once.
         for address in server.address().into_iter().chain(server.secure_address()) {
-            match address.ip().is_unspecified() {
-                true => info!("binding to port 0.0.0.0/0.0.0.0:{}", address.port()),
-                false => info!("binding to port {}", net::java_address(address)),
+            if address.ip().is_unspecified() {
+                info!("binding to port 0.0.0.0/0.0.0.0:{}", address.port());
+            } else {
+                info!("binding to port {}", net::java_address(address));
             }
         }
         if let Some(address) = server.secure_address() {

@@ -28,14 +28,15 @@ pub(crate) fn normalize(args: &[String]) -> Result<Vec<String>, String> {
         });
     }
     let Some(name) = given else { return Ok(normal) };
-    match normal.iter().any(|arg| arg == "--from-env")
+    if normal.iter().any(|arg| arg == "--from-env")
         || !crate::serve::split_args(&normal).1.is_empty()
     {
-        true => Err(format!(
+        Err(format!(
             "{name} is for a server without a configuration; there, set clientPort, dataDir or \
              admin.serverPort"
-        )),
-        false => Ok(normal),
+        ))
+    } else {
+        Ok(normal)
     }
 }
 

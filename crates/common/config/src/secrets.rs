@@ -143,9 +143,10 @@ fn without_secret(lines: &[&str]) -> Option<String> {
     };
     let Entry { key, value, .. } = parse(lines)?;
     let key = text::trim(&key);
-    let line = match is_secret(key) {
-        true => changed(hide_in_key(key, &value)).unwrap_or_else(|| format!("{key}={HIDDEN}")),
-        false => changed(hide_in_text(&format!("{key}={value}")))?,
+    let line = if is_secret(key) {
+        changed(hide_in_key(key, &value)).unwrap_or_else(|| format!("{key}={HIDDEN}"))
+    } else {
+        changed(hide_in_text(&format!("{key}={value}")))?
     };
     Some(format!(
         "{marker}{}",

@@ -17,10 +17,8 @@ pub fn listeners(read: &StaticFile, settings: Settings<'_>, notes: &mut Vec<Note
     }
     let client = read.client_address();
     let is_client_port_secure = crate::tls_dir::secures_client_port(read, settings);
-    let (plain, secure) = match is_client_port_secure {
-        true => (None, client),
-        false => (client, read.secure_client_address()),
-    };
+    let (plain, secure) =
+        if is_client_port_secure { (None, client) } else { (client, read.secure_client_address()) };
     Listeners {
         plain,
         secure,

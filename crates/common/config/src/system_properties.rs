@@ -271,9 +271,10 @@ impl SystemProperties {
         if !is_jvm_property(&name) {
             return self.set(name, value, origin.clone());
         }
-        let shown = match secrets::is_secret(&name) {
-            true => name.clone(),
-            false => secrets::hide_in_text(definition),
+        let shown = if secrets::is_secret(&name) {
+            name.clone()
+        } else {
+            secrets::hide_in_text(definition)
         };
         self.ignore(&format!("-D{shown}"), origin);
         let property = Property { value: value.to_owned(), origin: origin.clone() };

@@ -49,9 +49,10 @@ fn own_directory(user: &str) -> io::Result<PathBuf> {
     let folder = PathBuf::from(format!("/tmp/hsperfdata_{user}"));
     fs::DirBuilder::new().recursive(true).mode(0o755).create(&folder)?;
     let meta = fs::symlink_metadata(&folder)?;
-    match meta.is_dir() && meta.uid() == geteuid().as_raw() {
-        true => Ok(folder),
-        false => Err(io::Error::other(format!("{} belongs to another user", folder.display()))),
+    if meta.is_dir() && meta.uid() == geteuid().as_raw() {
+        Ok(folder)
+    } else {
+        Err(io::Error::other(format!("{} belongs to another user", folder.display())))
     }
 }
 

@@ -27,10 +27,7 @@ impl StopSignals {
         let terminate = signal(SignalKind::terminate())?;
         let interrupt = signal(SignalKind::interrupt())?;
         let quit = signal(SignalKind::quit())?;
-        let hangup = match is_hangup_ignored() {
-            true => None,
-            false => Some(signal(SignalKind::hangup())?),
-        };
+        let hangup = if is_hangup_ignored() { None } else { Some(signal(SignalKind::hangup())?) };
         // With a handler, a write above `ulimit -f` fails instead of ending the process.
         let _ = signal(SignalKind::from_raw(Number::XFSZ.as_raw()))?;
         Ok(StopSignals { terminate, interrupt, quit, hangup })

@@ -9,6 +9,7 @@ use proto::Id;
 use server::control::{Origin, ServerHandle};
 use tls::rustls::pki_types::CertificateDer;
 
+use super::authorization::credentials::CertificateError;
 use super::backup::snapshots::BackupSnapshots;
 use super::commands::rate_limiter::RateLimiter;
 use super::console::Overview;
@@ -57,7 +58,7 @@ pub(super) struct Caller {
     /// Empty without a client certificate.
     pub(super) certificates: Arc<[CertificateDer<'static>]>,
     /// What the certificates prove; they are validated once for a connection.
-    pub(super) presented_ids: Arc<OnceLock<Result<Vec<Id>, String>>>,
+    pub(super) presented_ids: Arc<OnceLock<Result<Vec<Id>, CertificateError>>>,
 }
 
 impl Admin {

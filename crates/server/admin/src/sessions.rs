@@ -50,7 +50,8 @@ pub(super) async fn list(
     State(admin): State<Arc<Admin>>,
     Extension(access): Extension<Access>,
 ) -> Response {
-    let (server, memory) = (admin.server.clone(), access.memory());
+    let server = admin.server.clone();
+    let memory = access.memory();
     let work = move || {
         let sessions = query(&server, Peer::sessions)?;
         let reserved = memory.reserve(sessions.len() * SESSION_BYTES);
@@ -58,7 +59,7 @@ pub(super) async fn list(
             RouteError::new(StatusCode::SERVICE_UNAVAILABLE, error).with("code", "limit")
         })?;
         let addresses: BTreeMap<_, _> =
-            server.connections().into_iter().map(|it| (it.id, it.address)).collect();
+            server.connections().into_iter().map(|conn| (conn.id, conn.address)).collect();
         let own_id = server
             .config()
             .ensemble
@@ -73,7 +74,7 @@ pub(super) async fn list(
                 "local": session.is_local,
                 "ephemerals": server.tree().ephemeral_count_of(session.id),
                 "server": address.map(|_| own_id),
-                "address": address.map(|it| SocketAddr::new(it.ip().to_canonical(), it.port()).to_string()),
+                "address": address.map(|address| SocketAddr::new(address.ip().to_canonical(), address.port()).to_string()),
             })
         };
         Ok(json!({ "sessions": sessions.iter().map(row).collect::<Value>() }))
@@ -87,7 +88,8 @@ pub(super) async fn close(
     Extension(access): Extension<Access>,
     wanted: Result<Query<SessionQuery>, QueryRejection>,
 ) -> Response {
-    let (server, address) = (admin.server.clone(), access.address());
+    let server = admin.server.clone();
+    let address = access.address();
     let work = move || {
         let session =
             wanted.map_err(|error| RouteError::new(StatusCode::BAD_REQUEST, error))?.id()?;

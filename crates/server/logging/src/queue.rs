@@ -213,9 +213,10 @@ impl Shared {
     fn set_failing(&self, is_failing: bool) {
         let mut state = self.lock();
         state.is_failing = is_failing;
-        match is_failing {
-            true => self.has_progressed.notify_all(),
-            false => state.last_progress = Instant::now(),
+        if is_failing {
+            self.has_progressed.notify_all()
+        } else {
+            state.last_progress = Instant::now();
         }
     }
 

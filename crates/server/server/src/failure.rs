@@ -43,17 +43,20 @@ pub(crate) fn guarded(
     failures: &FailureSink,
     body: impl FnOnce() + Send + 'static,
 ) -> impl FnOnce() + Send + 'static {
-    struct Guard(&'static str, FailureSink);
+    struct Guard {
+        name: &'static str,
+        failures: FailureSink,
+    }
     impl Drop for Guard {
         fn drop(&mut self) {
             if thread::panicking() {
-                self.1.report(Failure::Thread(self.0));
+                self.failures.report(Failure::Thread(self.name));
             }
         }
     }
     let failures = failures.clone();
     move || {
-        let _guard = Guard(name, failures);
+        let _guard = Guard { name, failures };
         body();
     }
 }

@@ -29,7 +29,8 @@ pub(crate) const SHARED_MIN_BYTES: usize = 32 << 10;
 const STANDALONE: ServerId = ServerId(1);
 
 pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) -> Settings {
-    let (tree, ensemble) = (&config.tree, &config.ensemble);
+    let tree = &config.tree;
+    let ensemble = &config.ensemble;
     Settings {
         server: STANDALONE,
         io_threads,
@@ -137,7 +138,7 @@ pub(crate) fn has_super_user(config: &Config) -> bool {
         |text: &str| text.split_once(':').is_some_and(|(_, hash)| hash.len() == hash_len);
     (auth.digest_enabled && auth.super_digest.as_deref().is_some_and(is_digest))
         || (has(AuthProvider::X509)
-            && auth.x509_super_user.as_ref().is_some_and(|it| !it.is_empty()))
+            && auth.x509_super_user.as_ref().is_some_and(|subject| !subject.is_empty()))
         || auth.sasl_super_users.iter().any(|name| !name.is_empty() && may_use_sasl(config, name))
 }
 

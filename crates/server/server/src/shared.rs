@@ -50,7 +50,8 @@ pub(crate) struct Shared {
 impl Shared {
     /// Starts with an empty tree; `seed` is for its hash tables.
     pub(crate) fn new(config: Config, clock: Clock, rules: Rules, seed: u64) -> Self {
-        let (rules, disk) = (Arc::new(rules), DiskStatus::default());
+        let rules = Arc::new(rules);
+        let disk = DiskStatus::default();
         let events = Arc::new(Events::new(clock));
         Shared {
             clock,

@@ -134,9 +134,10 @@ impl Restriction {
     fn refuse(&self, cause: &str) -> Error {
         let Restriction { variable, key, value, .. } = self;
         let (value, cause) = (hide_in_text(value), hide_in_text(cause));
-        let advice = match cause.contains(" #") {
-            true => "A comment after a value is part of it; put it on its own line",
-            false => "Make them agree, or unset it",
+        let advice = if cause.contains(" #") {
+            "A comment after a value is part of it; put it on its own line"
+        } else {
+            "Make them agree, or unset it"
         };
         invalid(variable, format!("it asks for {key}={value}, but {cause}. {advice}"))
     }
@@ -246,17 +247,19 @@ pub(super) fn check_winners(
 /// Stops the start for an unknown variable such as `ZOO_ADMIN_SERVER_ENABLED=false`.
 pub(super) fn refuse_if_restrictive(variables: &Variables, name: &str) -> Result<(), Error> {
     let key = name.split_once('_').map_or(name, |(_, key)| key).replace('_', ".");
-    match seems_restrictive(&key, variables.peek(name).unwrap_or_default()) {
-        true => Err(invalid(name, format!("it {UNKNOWN}"))),
-        false => Ok(()),
+    if seems_restrictive(&key, variables.peek(name).unwrap_or_default()) {
+        Err(invalid(name, format!("it {UNKNOWN}")))
+    } else {
+        Ok(())
     }
 }
 
 /// The same for an unknown key in a variable, such as `admin.enableserver=false`.
 pub(super) fn refuse_if_mistyped(variable: &str, key: &str, value: &str) -> Result<(), Error> {
-    match seems_restrictive(key.strip_prefix("zookeeper.").unwrap_or(key), value) {
-        true => Err(invalid(variable, format!("the key {} {UNKNOWN}", shown(key)))),
-        false => Ok(()),
+    if seems_restrictive(key.strip_prefix("zookeeper.").unwrap_or(key), value) {
+        Err(invalid(variable, format!("the key {} {UNKNOWN}", shown(key))))
+    } else {
+        Ok(())
     }
 }
 

@@ -60,9 +60,10 @@ impl Variables {
         let tidy = |(name, value): (String, String)| {
             let name = text::trim(&name).to_owned();
             // Quotes and blanks may be part of a password.
-            let value = match name.contains("PASSWORD") {
-                true => value.trim_end_matches(['\r', '\n']),
-                false => unquote(&value),
+            let value = if name.contains("PASSWORD") {
+                value.trim_end_matches(['\r', '\n'])
+            } else {
+                unquote(&value)
             };
             (!value.is_empty() && !is_service_link(&name, value)).then(|| (name, value.to_owned()))
         };

@@ -20,7 +20,7 @@ use server::control::{
     ServerHandle, TooManyAttempts, Verdict,
 };
 
-use super::credentials::{self, Credentials};
+use super::credentials::{self, Credentials, CredentialsError};
 use super::gate::Action;
 use super::refusal::Refusal;
 use crate::changes;
@@ -74,14 +74,13 @@ impl Access {
         self.add_ids(presented.as_deref().unwrap_or_default());
         match (credentials::from_headers(headers).map_err(Refusal::Credentials)?, presented) {
             (Credentials::Certificate, Err(why)) => {
-                Err(Refusal::Credentials(format!("x509 authentication failed: {why}")))
+                Err(Refusal::Credentials(CredentialsError::Certificate(why.clone())))
             }
             (Credentials::Digest(login), _) => {
                 let outcome =
                     self.server.rules().authenticate("digest", Some(&login), self.address());
                 let Outcome::Accepted(ids) = outcome else {
-                    let text = "this server has digest authentication disabled";
-                    return Err(Refusal::Credentials(text.to_owned()));
+                    return Err(Refusal::Credentials(CredentialsError::DigestDisabled));
                 };
                 self.add_ids(&ids);
                 self.digest = Some(login.into());
@@ -99,7 +98,8 @@ impl Access {
     pub(super) async fn check_password(&mut self) -> Result<Option<bool>, TooManyAttempts> {
         let login = self.digest.as_deref().filter(|_| !self.principal().is_super_user());
         let Some(login) = login.and_then(Login::new) else { return Ok(None) };
-        let (server, began) = (self.server.clone(), Instant::now());
+        let server = self.server.clone();
+        let began = Instant::now();
         let access = &server.rules().access;
         loop {
             match server.check_password(self.principal(), &login) {
@@ -127,7 +127,9 @@ impl Access {
     }
 
     pub(super) fn note_grant(&mut self) {
-        self.grant = Capability::GRANTABLE.into_iter().find_map(|it| self.authorize(it).ok());
+        self.grant = Capability::GRANTABLE
+            .into_iter()
+            .find_map(|capability| self.authorize(capability).ok());
     }
 
     /// Requires the authentication that the server requires of clients.
@@ -160,7 +162,7 @@ impl Access {
     }
 
     pub(crate) fn holder(&self) -> Holder {
-        (self.principal().source(), self.grant)
+        Holder { source: self.principal().source(), grant: self.grant }
     }
 
     pub(crate) fn pin(&self) -> Pin {
@@ -198,7 +200,9 @@ impl Access {
     /// # Errors
     /// If a limit of connections is reached.
     pub fn connect(&self) -> io::Result<TcpStream> {
-        let (address, origin, ids) = (self.address, self.origin, self.ids.clone());
+        let address = self.address;
+        let origin = self.origin;
+        let ids = self.ids.clone();
         self.server.connect_as(HttpCaller { address, origin, ids })
     }
 
@@ -219,7 +223,9 @@ impl Access {
 
     /// For work that begins after a wait, during which the route's capability may have been lost.
     pub(crate) fn require(&self, capability: Capability) -> Result<(), RouteError> {
-        self.authorize(capability).map(drop).map_err(|it| Refusal::from(it).into_error(true))
+        self.authorize(capability)
+            .map(drop)
+            .map_err(|denial| Refusal::from(denial).into_error(true))
     }
 
     /// The server's configuration.
@@ -266,7 +272,7 @@ impl Access {
     /// The response.
     pub fn history(&self) -> Result<(&Arc<History>, &Path), RouteError> {
         self.require(Capability::Restore)?;
-        changes::require_enabled(&self.server).map_err(|it| it.with("code", "disabled"))?;
+        changes::require_enabled(&self.server).map_err(|error| error.with("code", "disabled"))?;
         Ok((self.server.history(), self.server.snap_dir()))
     }
 }

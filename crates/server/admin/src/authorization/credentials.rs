@@ -1,6 +1,7 @@
 //! What the headers and the certificate of a request say about its caller.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use axum::http::header::{AUTHORIZATION, CONNECTION, HOST};
 use axum::http::request::Parts;
@@ -38,12 +39,46 @@ pub(super) enum Credentials {
     Digest(Vec<u8>),
 }
 
+/// Why a request's credentials are refused. No text repeats anything of the header.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CredentialsError {
+    #[error(
+        "the Authorization header must be `digest USER:PASSWORD`, `Basic BASE64`, `ip` or `x509`"
+    )]
+    Malformed,
+    #[error("x509 authentication failed: {0}")]
+    Certificate(CertificateError),
+    #[error("this server has digest authentication disabled")]
+    DigestDisabled,
+    #[error("the password is wrong or has expired")]
+    WrongPassword,
+}
+
+/// Why a caller's certificate gives it no identity.
+#[derive(Debug, Clone, thiserror::Error)]
+pub(crate) enum CertificateError {
+    #[error("the x509 provider is off; set secureClientPort or an authProvider")]
+    NoProvider,
+    #[error("no client certificate; use HTTPS with admin.needClientAuth=true")]
+    Missing,
+    #[error("ssl.trustStore.location is not set")]
+    NoTrustStore,
+    #[error("the certificate cannot be parsed")]
+    Malformed,
+    #[error("it does not name this address (ssl.clientHostnameVerification)")]
+    OtherAddress,
+    #[error(transparent)]
+    Stores(#[from] Arc<tls::Error>),
+    #[error("{0}")]
+    Untrusted(String),
+}
+
 pub(crate) fn has_credentials(headers: &HeaderMap) -> bool {
     headers.contains_key(AUTHORIZATION)
 }
 
-/// The error says what is expected, and repeats nothing of the header.
-pub(super) fn from_headers(headers: &HeaderMap) -> Result<Credentials, String> {
+/// Parses the `Authorization` header.
+pub(super) fn from_headers(headers: &HeaderMap) -> Result<Credentials, CredentialsError> {
     let Some(value) = headers.get(AUTHORIZATION) else { return Ok(Credentials::None) };
     let text = str::from_utf8(value.as_bytes()).unwrap_or_default();
     let (scheme, rest) = text.split_once(' ').unwrap_or((text, ""));
@@ -55,10 +90,9 @@ pub(super) fn from_headers(headers: &HeaderMap) -> Result<Credentials, String> {
         _ => None,
     };
     // Without the colon, a password would be taken for a user's name, and be logged.
-    let is_valid = |it: &Vec<u8>| it.contains(&b':') && it.len() <= CREDENTIALS_MAX_BYTES;
-    let usage =
-        "the Authorization header must be `digest USER:PASSWORD`, `Basic BASE64`, `ip` or `x509`";
-    digest.filter(is_valid).map(Credentials::Digest).ok_or_else(|| usage.to_owned())
+    let is_valid = |login: &Vec<u8>| login.contains(&b':') && login.len() <= CREDENTIALS_MAX_BYTES;
+
+    digest.filter(is_valid).map(Credentials::Digest).ok_or(CredentialsError::Malformed)
 }
 
 /// The caller's address, which is that in `X-Forwarded-For` if the header is trusted.
@@ -78,7 +112,7 @@ pub(super) fn locate(server: &ServerHandle, caller: &Caller, request: &Parts) ->
 fn is_proxied(request: &Parts) -> bool {
     let headers = &request.headers;
     let is_proxys =
-        |name: &HeaderName| PROXY_HEADERS.iter().any(|it| name.as_str().starts_with(it));
+        |name: &HeaderName| PROXY_HEADERS.iter().any(|prefix| name.as_str().starts_with(prefix));
     // By default nginx adds no header, but says needlessly that it closes an HTTP/1.0 connection.
     let is_nginx = request.version == Version::HTTP_10
         && headers.contains_key(HOST)
@@ -90,16 +124,14 @@ fn is_proxied(request: &Parts) -> bool {
 pub(crate) fn presented_ids<'a>(
     server: &ServerHandle,
     caller: &'a Caller,
-) -> &'a Result<Vec<Id>, String> {
+) -> &'a Result<Vec<Id>, CertificateError> {
     caller.presented_ids.get_or_init(|| {
         let ids = certificate_ids(server, caller)?;
         let own = &caller.certificates[0];
-        let names_caller = client_settings(server)
-            .is_ok_and(|it| it.client_hostname_check.allow(own, caller.address, |_| Vec::new()));
-        match names_caller {
-            true => Ok(ids),
-            false => Err("it does not name this address (ssl.clientHostnameVerification)".into()),
-        }
+        let names_caller = client_settings(server).is_ok_and(|settings| {
+            settings.client_hostname_check.allow(own, caller.address, |_| Vec::new())
+        });
+        if names_caller { Ok(ids) } else { Err(CertificateError::OtherAddress) }
     })
 }
 
@@ -109,15 +141,13 @@ fn client_settings(server: &ServerHandle) -> Result<tls::Settings, tls::Error> {
 
 /// HTTPS has validated the certificate against the quorum trust store. As in Java, it is an
 /// identity only if the client trust store accepts it, too.
-fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, String> {
-    let no_provider = "the x509 provider is off; set secureClientPort or an authProvider";
-    let x509 = server.rules().x509.as_ref().ok_or(no_provider)?;
-    let no_certificate = "no client certificate; use HTTPS with admin.needClientAuth=true";
-    let (own, issuers) = caller.certificates.split_first().ok_or(no_certificate)?;
-    let settings = client_settings(server).map_err(|error| error.to_string())?;
-    let store = settings.trust_store.as_ref().ok_or("ssl.trustStore.location is not set")?;
-    let validator = store.validator(&settings).map_err(|error| error.to_string())?;
+fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, CertificateError> {
+    let x509 = server.rules().x509.as_ref().ok_or(CertificateError::NoProvider)?;
+    let (own, issuers) = caller.certificates.split_first().ok_or(CertificateError::Missing)?;
+    let settings = client_settings(server).map_err(Arc::new)?;
+    let store = settings.trust_store.as_ref().ok_or(CertificateError::NoTrustStore)?;
+    let validator = store.validator(&settings).map_err(Arc::new)?;
     let validated = validator.validate(own, issuers, Use::Client, UnixTime::now());
-    validated.map_err(|refusal| refusal.to_string())?;
-    Ok(x509.ids(&tls::subject(own).ok_or("the certificate cannot be parsed")?))
+    validated.map_err(|refusal| CertificateError::Untrusted(refusal.to_string()))?;
+    Ok(x509.ids(&tls::subject(own).ok_or(CertificateError::Malformed)?))
 }

@@ -64,7 +64,8 @@ impl Access {
         page: &mut Page<'_>,
     ) -> Option<EphemeralCursor> {
         let tree = self.server().tree();
-        let (began, mut seen) = (Instant::now(), HashSet::new());
+        let began = Instant::now();
+        let mut seen = HashSet::new();
         for (count, (id, next)) in (1..).zip(tree.ephemeral_parents(from)) {
             let czxid = tree.node(id).persisted().czxid;
             let is_candidate = page.spans(czxid) && seen.insert(id);
@@ -83,8 +84,8 @@ impl Access {
 
     /// Whether the caller may list every node from `top` down to this one.
     fn can_reach(&self, tree: &DataTree, top: &str, id: NodeId, path: &str) -> bool {
-        let paths = successors(Some(path), |it| path::parent(it));
-        let paths = paths.map(|it| if it.is_empty() { "/" } else { it });
+        let paths = successors(Some(path), |child| path::parent(child));
+        let paths = paths.map(|ancestor| if ancestor.is_empty() { "/" } else { ancestor });
         let upwards = paths.zip(successors(Some(tree.node(id)), NodeRef::parent));
         let mut readable = upwards.take_while(|(path, node)| self.may_read(path, node.acl()));
         path.starts_with(top) && path::is_valid(path) && readable.any(|(path, _)| path == top)
@@ -94,13 +95,13 @@ impl Access {
 impl Page<'_> {
     /// Rules out most parents before their path is built.
     fn spans(&self, czxid: Zxid) -> bool {
-        self.after.is_none_or(|it| it.0 <= czxid)
-            && self.next.as_ref().is_none_or(|it| czxid <= it.0)
+        self.after.is_none_or(|(after, _)| *after <= czxid)
+            && self.next.as_ref().is_none_or(|(next, _)| czxid <= *next)
     }
 
     fn lacks(&self, parent: &Parent) -> bool {
-        self.after.is_none_or(|it| it < parent)
-            && self.next.as_ref().is_none_or(|it| parent < it)
+        self.after.is_none_or(|after| after < parent)
+            && self.next.as_ref().is_none_or(|next| parent < next)
             && !self.parents.contains(parent)
     }
 

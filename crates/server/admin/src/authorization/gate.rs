@@ -11,10 +11,11 @@ use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use rbac::Capability;
-use server::control::{Interface, Outcome};
+use server::control::{AccessLog, Attempt, Interface, Outcome};
 use tracing::error;
 
 use super::access::Access;
+use super::credentials::CredentialsError;
 use super::refusal::Refusal;
 use super::routes::{Declaration, Requirement};
 use crate::console::{self, browser};
@@ -48,10 +49,11 @@ pub(crate) async fn guard(
 ) -> Response {
     let path = path.as_str();
     let method = if request.method() == Method::HEAD { &Method::GET } else { request.method() };
-    let declared = || gate.declarations.iter().filter(|it| it.path == path);
-    let Some(requirement) = declared().find(|it| it.method == method).map(|it| it.requirement)
+    let declared = || gate.declarations.iter().filter(|route| route.path == path);
+    let Some(requirement) =
+        declared().find(|route| route.method == method).map(|route| route.requirement)
     else {
-        return undeclared(path, declared().map(|it| it.method.as_str()).collect());
+        return undeclared(path, declared().map(|route| route.method.as_str()).collect());
     };
     // A download takes a snapshot.
     let is_change =
@@ -92,7 +94,8 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     let mut access = Access::anonymous(admin.server.clone(), &caller, &head, interface);
     let admitted = admit(&mut access, requirement, is_change, &caller, &head.headers).await;
     head.extensions.insert(access.clone());
-    let (account, is_read) = (access.memory(), head.method.is_safe());
+    let account = access.memory();
+    let is_read = head.method.is_safe();
     let uri = head.uri.clone();
     let handle = async {
         let response = handler(Request::from_parts(head, body)).await;
@@ -106,15 +109,17 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
         admitted?;
         return Ok(handle.await);
     };
-    let (log, attempt) = (admin.server.access_log(), access.attempt(capability, operation));
+    let log = admin.server.access_log();
+    let attempt = access.attempt(capability, operation);
     let granted = admitted.and_then(|()| Ok(access.authorize(capability)?));
     log.granted(attempt, granted.inspect_err(|refusal| log.refused(attempt, refusal))?);
 
     // If the caller disconnects, the work may still be done.
-    let mut audit = OnDrop(Outcome::Invoked, |outcome| log.audit(attempt, outcome));
+    let mut audit = AuditOnDrop { log, attempt, outcome: Outcome::Invoked };
     let reserved = admin.reserved_connections.try_acquire(&access).map(|slot| (slot, access.pin()));
     let response = handle.await;
-    audit.0 = if response.status().is_success() { Outcome::Success } else { Outcome::Failure };
+    audit.outcome =
+        if response.status().is_success() { Outcome::Success } else { Outcome::Failure };
     drop(audit);
     let action = response.extensions().get::<Action>();
     if is_change && response.status().is_success() {
@@ -163,7 +168,7 @@ async fn admit(
     if is_right == Some(false)
         && !matches!(requirement, Requirement::Anyone | Requirement::Authenticated)
     {
-        return Err(Refusal::Credentials("the password is wrong or has expired".to_owned()));
+        return Err(Refusal::Credentials(CredentialsError::WrongPassword));
     }
     access.note_grant();
     match requirement {
@@ -184,11 +189,15 @@ fn recheck(access: &Access, capability: Capability, operation: &'static str) -> 
     })
 }
 
-/// Calls the function with the last value when it is dropped.
-struct OnDrop<F: Fn(Outcome)>(Outcome, F);
+/// Writes the audit line of a request when it ends, also if its caller has disconnected.
+struct AuditOnDrop<'a> {
+    log: &'a AccessLog,
+    attempt: Attempt<'a>,
+    outcome: Outcome,
+}
 
-impl<F: Fn(Outcome)> Drop for OnDrop<F> {
+impl Drop for AuditOnDrop<'_> {
     fn drop(&mut self) {
-        (self.1)(self.0);
+        self.log.audit(self.attempt, self.outcome);
     }
 }

@@ -9,7 +9,8 @@ impl Access {
     /// Whether the caller has one of the permissions `wanted` at `path`, under the ACL of the node
     /// `acl_of` or of its nearest ancestor that exists.
     pub fn would_allow(&self, path: &str, acl_of: &str, wanted: i32) -> bool {
-        let (tree, mut id) = (self.server().tree(), NodeId::ROOT);
+        let tree = self.server().tree();
+        let mut id = NodeId::ROOT;
         for name in acl_of.split('/').filter(|name| !name.is_empty()) {
             let Some(child) = tree.child(id, name) else { break };
             id = child;

@@ -4,6 +4,7 @@ use axum::http::StatusCode;
 use server::control::{Denial, TooManyAttempts};
 use thiserror::Error;
 
+use super::credentials::CredentialsError;
 use crate::http::route_error::RouteError;
 
 #[derive(Debug, Error)]
@@ -13,27 +14,51 @@ pub(crate) enum Refusal {
     Browser(RouteError),
     /// The `Authorization` header cannot be used.
     #[error("{0}")]
-    Credentials(String),
+    Credentials(CredentialsError),
     #[error(transparent)]
     Throttled(#[from] TooManyAttempts),
     #[error(transparent)]
     Denied(#[from] Denial),
 }
 
+/// The field `code` of a refusal's response.
+#[derive(Debug, Clone, Copy)]
+enum Code {
+    BadOrigin,
+    NotSignedIn,
+    Limit,
+    NoQuorum,
+    Disabled,
+    NotAdministrator,
+}
+
+impl Code {
+    fn name(self) -> &'static str {
+        match self {
+            Code::BadOrigin => "bad_origin",
+            Code::NotSignedIn => "not_signed_in",
+            Code::Limit => "limit",
+            Code::NoQuorum => "no_quorum",
+            Code::Disabled => "disabled",
+            Code::NotAdministrator => "not_administrator",
+        }
+    }
+}
+
 impl Refusal {
     /// A caller who is no administrator gets 403 if it `is_identified`, and otherwise 401.
-    fn status_and_code(&self, is_identified: bool) -> (StatusCode, &'static str) {
+    fn status_and_code(&self, is_identified: bool) -> (StatusCode, Code) {
         match self {
-            Refusal::Browser(error) => (error.status, "bad_origin"),
-            Refusal::Credentials(_) => (StatusCode::UNAUTHORIZED, "not_signed_in"),
-            Refusal::Throttled(_) => (StatusCode::TOO_MANY_REQUESTS, "limit"),
-            Refusal::Denied(Denial::Loading) => (StatusCode::SERVICE_UNAVAILABLE, "no_quorum"),
-            Refusal::Denied(Denial::Disabled { .. }) => (StatusCode::FORBIDDEN, "disabled"),
+            Refusal::Browser(error) => (error.status, Code::BadOrigin),
+            Refusal::Credentials(_) => (StatusCode::UNAUTHORIZED, Code::NotSignedIn),
+            Refusal::Throttled(_) => (StatusCode::TOO_MANY_REQUESTS, Code::Limit),
+            Refusal::Denied(Denial::Loading) => (StatusCode::SERVICE_UNAVAILABLE, Code::NoQuorum),
+            Refusal::Denied(Denial::Disabled { .. }) => (StatusCode::FORBIDDEN, Code::Disabled),
             Refusal::Denied(denial) if denial.is_unauthenticated() => {
-                (StatusCode::UNAUTHORIZED, "not_signed_in")
+                (StatusCode::UNAUTHORIZED, Code::NotSignedIn)
             }
-            Refusal::Denied(_) if is_identified => (StatusCode::FORBIDDEN, "not_administrator"),
-            Refusal::Denied(_) => (StatusCode::UNAUTHORIZED, "not_administrator"),
+            Refusal::Denied(_) if is_identified => (StatusCode::FORBIDDEN, Code::NotAdministrator),
+            Refusal::Denied(_) => (StatusCode::UNAUTHORIZED, Code::NotAdministrator),
         }
     }
 
@@ -41,17 +66,17 @@ impl Refusal {
         let (status, code) = self.status_and_code(is_identified);
         let text = match (self, code) {
             (Refusal::Browser(error), _) => return error,
-            (refusal, "not_signed_in") => format!("Not authenticated: {refusal}"),
-            (refusal, "not_administrator") => format!("Not authorized: {refusal}"),
+            (refusal, Code::NotSignedIn) => format!("Not authenticated: {refusal}"),
+            (refusal, Code::NotAdministrator) => format!("Not authorized: {refusal}"),
             (refusal, _) => refusal.to_string(),
         };
-        RouteError::new(status, text).with("code", code)
+        RouteError::new(status, text).with("code", code.name())
     }
 
     /// The status and the `error` field of Java's commands.
     pub(crate) fn as_in_java(&self, has_credentials: bool) -> (StatusCode, Option<&'static str>) {
         match self.status_and_code(has_credentials) {
-            (_, "disabled") => (StatusCode::SERVICE_UNAVAILABLE, None),
+            (_, Code::Disabled) => (StatusCode::SERVICE_UNAVAILABLE, None),
             (status @ StatusCode::UNAUTHORIZED, _) if has_credentials => {
                 (status, Some("Not authenticated"))
             }

@@ -75,7 +75,8 @@ pub(crate) fn routes() -> Routes<Arc<Admin>> {
 }
 
 async fn report(State(admin): State<Arc<Admin>>, uri: Uri) -> Result<StatusCode, RouteError> {
-    let time_ms = Query::<Parameters>::try_from_uri(&uri).ok().and_then(|it| it.time);
+    let time_ms =
+        Query::<Parameters>::try_from_uri(&uri).ok().and_then(|parameters| parameters.time);
     let invalid = || RouteError::new(StatusCode::BAD_REQUEST, "time must be in ms since 1970");
     admin.server.report_backup(time_ms.ok_or_else(invalid)?);
     Ok(StatusCode::NO_CONTENT)
@@ -99,7 +100,8 @@ fn status(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Out
     let server = &admin.server;
     let history = server.history();
     let connections = parameters.session.map(|_| server.connections()).unwrap_or_default();
-    let has_session = connections.iter().any(|it| it.session == parameters.session.map(SessionId));
+    let has_session =
+        connections.iter().any(|conn| conn.session == parameters.session.map(SessionId));
     let position = match parameters.time.map(|time| history.zxid_before(time.saturating_add(1))) {
         None | Some(Err(history::Error::Purged { .. })) => None,
         Some(position) => Some(position?.to_string()),
@@ -114,7 +116,7 @@ fn status(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Out
     let is_standalone = !server.config().is_distributed();
     // A server with a full disk is still backed up.
     let history_id = is_standalone.then(|| server.history_id().ok());
-    let mismatch = server.tree().first_digest_mismatch().map(|it| it.zxid.to_string());
+    let mismatch = server.tree().first_digest_mismatch().map(|mismatch| mismatch.zxid.to_string());
     let listeners = &server.config().listeners;
     let (client_port, listener) = match server.client_port() {
         ..=0 => (server.secure_client_port(), &listeners.secure),
@@ -185,7 +187,7 @@ fn open_current(admin: &Admin, out: &mut StreamWriter) -> Result<(NamedFile, Fil
         let taken = loop {
             match result.recv_timeout(KEEP_ALIVE_INTERVAL) {
                 Ok(taken) => break taken,
-                Err(RecvTimeoutError::Disconnected) => break Err("it has failed".to_owned()),
+                Err(RecvTimeoutError::Disconnected) => break Err(snapshots::OpenError::Panicked),
                 Err(RecvTimeoutError::Timeout) => write_frame(out, &[]).and(out.flush())?,
             }
         };
@@ -207,16 +209,19 @@ fn log(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Outcom
         Record::Replaced => vec![("txn-header", "replaced".to_owned())],
         Record::Missing => {
             let files = history.files();
-            let digests =
-                files.snapshot_digests(after).map(|it| ("tree-digests", json!(it).to_string()));
-            let write = files.last_write_at(after).map(|it| ("last-write", it.to_string()));
+            let digests = files
+                .snapshot_digests(after)
+                .map(|digests| ("tree-digests", json!(digests).to_string()));
+            let write = files.last_write_at(after).map(|zxid| ("last-write", zxid.to_string()));
             digests.into_iter().chain(write).collect()
         }
     };
     let mut frames = Vec::new();
     loop {
         // The time comes first, so that the heartbeat claims no more than is true.
-        let (began, time_ms, applied) = (Instant::now(), wall_ms(), history.applied()?);
+        let began = Instant::now();
+        let time_ms = wall_ms();
+        let applied = history.applied()?;
         loop {
             let count = reader.read(&mut |_, txn| drop(write_frame(&mut frames, txn)))?;
             out.begin(BINARY, &headers);

@@ -2,12 +2,13 @@
 //! would have written by itself and one for each election, and spends at most a tenth of its time
 //! on them.
 
-use std::fs;
+use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
 use proto::Zxid;
-use server::control::ServerHandle;
+use server::control::{ServerHandle, SnapshotError};
 use storage::NamedFile;
 use storage::snapshot::valid_snapshots;
 use storage::vfs::OsVfs;
@@ -27,14 +28,33 @@ struct State {
     cooldown_until: Option<Instant>,
 }
 
+/// Why a backup gets no snapshot.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum OpenError {
+    #[error("the last attempt was a moment ago; retry")]
+    Cooldown,
+    #[error("it was removed at once")]
+    Removed,
+    #[error("it has failed")]
+    Panicked,
+    #[error("{}: {error}", .path.display())]
+    File { path: PathBuf, error: io::Error },
+    #[error(transparent)]
+    History(#[from] history::Error),
+    #[error(transparent)]
+    Listing(#[from] storage::Error),
+    #[error(transparent)]
+    Snapshot(#[from] SnapshotError),
+}
+
 impl BackupSnapshots {
     /// A snapshot of the present or, during the cooldown, the newest one. It is returned open, so
     /// that neither a purge nor the next request can interrupt its download.
-    pub(crate) fn open(&self, server: &ServerHandle) -> Result<(NamedFile, fs::File), String> {
+    pub(crate) fn open(&self, server: &ServerHandle) -> Result<(NamedFile, fs::File), OpenError> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let applied = server.history().applied().map_err(|error| error.to_string())?;
+        let applied = server.history().applied()?;
         let is_cooling = state.cooldown_until.is_some_and(|until| Instant::now() < until);
-        let newest = list(server).map_err(|error| error.to_string())?.pop();
+        let newest = list(server)?.pop();
         // One that this process has not written may be fuzzy or damaged.
         let is_current = |file: &NamedFile| {
             file.zxid == applied && server.last_written_snapshot() == Some(file.zxid)
@@ -42,24 +62,28 @@ impl BackupSnapshots {
         let file = match newest {
             Some(file) if is_current(&file) => file,
             Some(file) if is_cooling && server.last_written_snapshot() == Some(file.zxid) => file,
-            _ if is_cooling => return Err("the last attempt was a moment ago; retry".to_owned()),
+            _ if is_cooling => return Err(OpenError::Cooldown),
             newest => state.write(server, newest.map(|file| file.zxid))?,
         };
         let opened = fs::File::open(&file.path);
-        let opened = opened.map_err(|error| format!("{}: {error}", file.path.display()))?;
+        let opened = opened.map_err(|error| OpenError::File { path: file.path.clone(), error })?;
         Ok((file, opened))
     }
 }
 
 impl State {
-    fn write(&mut self, server: &ServerHandle, newest: Option<Zxid>) -> Result<NamedFile, String> {
+    fn write(
+        &mut self,
+        server: &ServerHandle,
+        newest: Option<Zxid>,
+    ) -> Result<NamedFile, OpenError> {
         let began = Instant::now();
         let taken = server.take_snapshot();
         let cooldown = COOLDOWN_MIN.max(began.elapsed() * COOLDOWN_FACTOR);
         self.cooldown_until = Some(Instant::now() + cooldown);
         let zxid = taken?.zxid;
-        let files = list(server).map_err(|error| error.to_string())?;
-        let file = files.iter().find(|file| file.zxid == zxid).ok_or("it was removed at once")?;
+        let files = list(server)?;
+        let file = files.iter().find(|file| file.zxid == zxid).ok_or(OpenError::Removed)?;
         // A file that was there before is not for backups alone.
         if newest != Some(zxid)
             && let Some(previous) = self.written.replace(file.clone())
@@ -75,7 +99,8 @@ impl State {
 /// Whether the server would not have written this snapshot by itself. Others have to stay, or
 /// autopurge would never find enough snapshots to remove a log.
 fn is_redundant(server: &ServerHandle, files: &[NamedFile], file: &NamedFile) -> bool {
-    let is_same = |it: &NamedFile| (it.zxid, it.modified_ms) == (file.zxid, file.modified_ms);
+    let is_same =
+        |other: &NamedFile| (other.zxid, other.modified_ms) == (file.zxid, file.modified_ms);
     let Some([before, _]) = files.windows(2).find(|pair| is_same(&pair[1])) else { return false };
     let storage = &server.config().storage;
     let logs = storage::logs(&OsVfs, server.log_dir()).unwrap_or_default();

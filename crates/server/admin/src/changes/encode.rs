@@ -105,9 +105,10 @@ impl<'a> Encoder<'a> {
         let line = json!({ "type": "skipped", "position": position.to_string() });
         self.timed_id = None;
         self.id(position, stamp, out)?;
-        match self.options.is_event_stream {
-            true => write!(out, "data: {line}\n\n"),
-            false => writeln!(out, "{line}"),
+        if self.options.is_event_stream {
+            write!(out, "data: {line}\n\n")
+        } else {
+            writeln!(out, "{line}")
         }
     }
 

@@ -64,7 +64,8 @@ pub(super) fn run(
     options: &Options,
     out: &mut StreamWriter,
 ) -> Result<(), RouteError> {
-    let (server, account) = (&**access.server(), &access.memory());
+    let server = &**access.server();
+    let account = &access.memory();
     shows_writers(access, options)?;
     let history = server.history();
     let recording = options.records_briefly.then(|| history.record_briefly());
@@ -73,7 +74,8 @@ pub(super) fn run(
     }
     let until = options.until.map(|until| start(server, until)).transpose()?;
     let consumer = Consumer { server, ids: access.ids(), options, account, until };
-    let (since, mut limit) = (start(server, options.since)?, Zxid(i64::MAX));
+    let since = start(server, options.since)?;
+    let mut limit = Zxid(i64::MAX);
     let mut reader = match &recording {
         Some(recording) => recording.changes(since.start(), &options.path)?,
         None => history.changes(since.start(), &options.path)?,
@@ -89,11 +91,13 @@ pub(super) fn run(
         reader = recording.changes(page.start.start(), &options.path)?;
     }
     let start = page.start;
-    let initial = match options.with_initial && start == since {
-        true => initial(consumer, start.start())?,
-        false => None,
+    let initial = if options.with_initial && start == since {
+        initial(consumer, start.start())?
+    } else {
+        None
     };
-    let filter = consumer.filter(initial.as_ref().map_or(start.start(), |it| it.snapshot))?;
+    let filter =
+        consumer.filter(initial.as_ref().map_or(start.start(), |initial| initial.snapshot))?;
     let mut feed = Feed {
         access,
         consumer,
@@ -198,18 +202,20 @@ impl Feed<'_> {
 
     /// The consumer's position once the transaction `read` has been read.
     fn sent_upto(&self, read: Zxid) -> Position {
-        match read >= self.end.zxid() && self.end.zxid() >= self.start.zxid() {
-            true => self.end,
-            false => self.start.max(read.min(self.end.zxid())),
+        if read >= self.end.zxid() && self.end.zxid() >= self.start.zxid() {
+            self.end
+        } else {
+            self.start.max(read.min(self.end.zxid()))
         }
     }
 
     /// Going on would move the consumer's position past changes that a new login shows.
     fn check_login(&self) -> Result<(), RouteError> {
         let text = "the user's password has changed or expired; resume with the present one";
-        match self.consumer.server.rules().has_outdated_login(self.consumer.ids) {
-            true => Err(RouteError::new(StatusCode::UNAUTHORIZED, text)),
-            false => Ok(()),
+        if self.consumer.server.rules().has_outdated_login(self.consumer.ids) {
+            Err(RouteError::new(StatusCode::UNAUTHORIZED, text))
+        } else {
+            Ok(())
         }
     }
 

@@ -40,7 +40,8 @@ impl<'a> Consumer<'a> {
     /// Why the path's own changes after `position` are hidden, if they are.
     pub(super) fn warning(&self, position: Zxid) -> Option<&'static str> {
         let tree = self.server.tree();
-        let (path, open) = (&self.options.path, AclList::open());
+        let path = &self.options.path;
+        let open = AclList::open();
         let acl = tree.find(path).map_or(&open, |id| tree.node(id).acl());
         let rules = self.server.rules();
         if rules.allows(path, acl, perms::READ, self.ids) {

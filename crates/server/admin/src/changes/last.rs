@@ -63,7 +63,8 @@ impl Search<'_> {
                 Ok(page.memory.cover(page.deletes.memory_bytes())?)
             })?;
         }
-        let (mut filter, mut latest) = (self.consumer.filter(from.start())?, VecDeque::new());
+        let mut filter = self.consumer.filter(from.start())?;
+        let mut latest = VecDeque::new();
         self.read(from, end, &mut |change| {
             let role = page.deletes.role_of(change);
             if role != DeleteRole::Below && filter.shows(from, change)? {

@@ -162,9 +162,10 @@ fn time_ms(text: &str) -> Option<i64> {
 
 fn path(text: &str) -> Result<String, RouteError> {
     let path = text.strip_suffix('/').filter(|rest| rest.len() > 1).unwrap_or(text);
-    match proto::path::is_valid(path) {
-        true => Ok(path.to_owned()),
-        false => Err(invalid(format!("path is {text:?}, but must be a znode path such as /app"))),
+    if proto::path::is_valid(path) {
+        Ok(path.to_owned())
+    } else {
+        Err(invalid(format!("path is {text:?}, but must be a znode path such as /app")))
     }
 }
 

@@ -65,8 +65,8 @@ async fn run(admin: Arc<Admin>, name: &str, request: Request) -> Response {
     if command.needs_serving && !admin.server.status().is_serving() {
         return answer(StatusCode::OK, name, Fields::new(), Some(NOT_SERVING));
     }
-    let (requirement, has_credentials) =
-        (command.requirement, credentials::has_credentials(request.headers()));
+    let requirement = command.requirement;
+    let has_credentials = credentials::has_credentials(request.headers());
     let is_change = !matches!(requirement, Requirement::Public | Requirement::Anyone);
     let execute = |request| execute(admin.clone(), command, request);
     match gate::pass(&admin, Interface::JavaCommand, requirement, is_change, request, execute).await

@@ -120,10 +120,7 @@ fn client(address: &ListenAddress) -> String {
 }
 
 fn host_port(host: &str, port: u16) -> String {
-    match host.contains(':') {
-        true => format!("[{host}]:{port}"),
-        false => format!("{host}:{port}"),
-    }
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
 fn role(role: Role) -> &'static str {

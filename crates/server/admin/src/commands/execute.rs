@@ -19,7 +19,8 @@ use crate::authorization::access::Access;
 use crate::context::{Admin, CommandRequest};
 
 pub(super) async fn execute(admin: Arc<Admin>, command: &Command, request: Request) -> Response {
-    let (name, method) = (command.names[0], command.method());
+    let name = command.names[0];
+    let method = command.method();
     if (request.method() == Method::POST) != (method == Method::POST) {
         let text = format!("this command requires {method}");
         let refused = answer(StatusCode::METHOD_NOT_ALLOWED, name, Fields::new(), Some(&text));
@@ -28,7 +29,10 @@ pub(super) async fn execute(admin: Arc<Admin>, command: &Command, request: Reque
     let access = request.extensions().get::<Access>().expect("the gate adds it").clone();
     match command.action {
         Action::Fields(handler) => {
-            run_handler(&admin, &access, name, query(&request), move |it, _| Ok(handler(it))).await
+            run_handler(&admin, &access, name, query(&request), move |request, _| {
+                Ok(handler(request))
+            })
+            .await
         }
         Action::Listing(handler) => {
             run_handler(&admin, &access, name, query(&request), handler).await
@@ -59,7 +63,8 @@ async fn run_handler(
     query: BTreeMap<String, String>,
     handler: impl FnOnce(&CommandRequest<'_>, &mut Reservation) -> Listing + Send + 'static,
 ) -> Response {
-    let (server, account) = (admin.server.clone(), access.memory());
+    let server = admin.server.clone();
+    let account = access.memory();
     let work = move || {
         let mut memory = account.empty();
         match handler(&CommandRequest { server: &server, query: &query }, &mut memory) {

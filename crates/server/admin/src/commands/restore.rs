@@ -1,5 +1,6 @@
 //! The admin command `restore`: replaces a standalone server's tree with an uploaded snapshot.
 
+use std::io;
 use std::sync::Arc;
 
 use axum::body::{Body, HttpBody};
@@ -47,7 +48,7 @@ pub(super) async fn run(admin: Arc<Admin>, access: &Access, name: &str, body: Bo
     let upload = Box::new(Upload::new(chunks));
     let work = spawn_blocking(move || restorer.server.restore(upload, is_administrator));
     feed(body, to).await;
-    match work.await.unwrap_or_else(|error| Err(error.to_string().into())) {
+    match work.await.unwrap_or_else(|error| Err(RestoreError::Thread(io::Error::other(error)))) {
         Ok(zxid) => answer(StatusCode::OK, name, fields([("last_zxid", zxid.0.into())]), None),
         Err(error) => {
             warn!("Restore failed: {error}");
@@ -58,7 +59,7 @@ pub(super) async fn run(admin: Arc<Admin>, access: &Access, name: &str, body: Bo
                     let hint = fields([("hint", error.to_string().into())]);
                     answer(StatusCode::FORBIDDEN, name, hint, Some("Not authorized"))
                 }
-                RestoreError::Failed(_) => failed(name),
+                _ => failed(name),
             }
         }
     }

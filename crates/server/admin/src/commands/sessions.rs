@@ -88,7 +88,7 @@ pub(super) fn dump(request: &CommandRequest<'_>, memory: &mut Reservation) -> Li
         request.server.query_core(move |peer| peer.expiry(of_local)).unwrap_or_default()
     });
     memory.grow(
-        expiry.iter().flatten().map(|it| it.sessions.len()).sum::<usize>() * item_bytes(""),
+        expiry.iter().flatten().map(|bucket| bucket.sessions.len()).sum::<usize>() * item_bytes(""),
     )?;
     let owners = Vec::from_iter(request.server.tree().sessions_with_ephemerals());
     for session in owners {
@@ -100,7 +100,9 @@ pub(super) fn dump(request: &CommandRequest<'_>, memory: &mut Reservation) -> Li
     let ephemerals = request.server.list_ephemerals();
     let mut fields = in_both_notations("expiry_time_to_session_ids", |notation| {
         let buckets = expiry.iter().flatten();
-        buckets.map(|it| (it.at_ms.to_string(), notation.list(it.sessions.clone()))).collect()
+        buckets
+            .map(|bucket| (bucket.at_ms.to_string(), notation.list(bucket.sessions.clone())))
+            .collect()
     });
     fields.extend(in_both_notations("session_id_to_ephemeral_paths", |notation| {
         ephemerals

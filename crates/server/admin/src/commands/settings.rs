@@ -8,7 +8,8 @@ use crate::context::CommandRequest;
 
 pub(super) fn configuration(request: &CommandRequest<'_>) -> Fields {
     let server = request.server;
-    let (config, listeners) = (server.config(), &server.config().listeners);
+    let config = server.config();
+    let listeners = &server.config().listeners;
     // A standalone server reports 0, whatever its myid says.
     let server_id = config.ensemble.my_id.filter(|_| config.is_distributed()).map_or(0, |id| id.0);
     fields([

@@ -7,11 +7,24 @@ use tracing::info;
 
 use super::json::{Fields, fields};
 
+/// Why the body has no usable percentage, in Java's words.
+#[derive(Debug, thiserror::Error)]
+enum BodyError {
+    #[error("Invalid JSON or failed to read request body: {0}")]
+    Json(#[from] serde_json::Error),
+    #[error("Missing required field: percentage")]
+    Missing,
+    #[error("Percentage must be between 0 and 100")]
+    OutOfRange,
+}
+
 /// Closes a share of the client connections. Their sessions stay valid.
 pub(super) fn run(server: &ServerHandle, body: &[u8]) -> (StatusCode, Fields) {
     let percentage = match percentage(body) {
         Ok(percentage) => percentage,
-        Err(error) => return (StatusCode::BAD_REQUEST, fields([("error", error.into())])),
+        Err(error) => {
+            return (StatusCode::BAD_REQUEST, fields([("error", error.to_string().into())]));
+        }
     };
     let connections = server.connections();
     // Spread evenly over old and new connections, and over the I/O threads.
@@ -24,15 +37,14 @@ pub(super) fn run(server: &ServerHandle, body: &[u8]) -> (StatusCode, Fields) {
     (StatusCode::OK, fields(answer))
 }
 
-fn percentage(body: &[u8]) -> Result<usize, String> {
+fn percentage(body: &[u8]) -> Result<usize, BodyError> {
     let request = match body.trim_ascii() {
         [] => Value::Null,
-        text => serde_json::from_slice(text)
-            .map_err(|error| format!("Invalid JSON or failed to read request body: {error}"))?,
+        text => serde_json::from_slice(text)?,
     };
-    let given = request.get("percentage").ok_or("Missing required field: percentage")?;
+    let given = request.get("percentage").ok_or(BodyError::Missing)?;
     // Jackson's `asInt` also takes fractions and numbers in strings.
     let number = given.as_f64().or_else(|| given.as_str()?.trim().parse().ok());
     let number = number.map(f64::trunc).filter(|number| (0.0..=100.0).contains(number));
-    Ok(number.ok_or("Percentage must be between 0 and 100")? as usize)
+    Ok(number.ok_or(BodyError::OutOfRange)? as usize)
 }

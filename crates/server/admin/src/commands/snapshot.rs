@@ -2,20 +2,40 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
-use server::control::{AdminCounter, ServerHandle, SnapshotFile};
-use tokio::task::spawn_blocking;
+use server::control::{AdminCounter, ServerHandle, SnapshotError, SnapshotFile};
+use tokio::task::{JoinError, spawn_blocking};
 use tracing::warn;
 
 use super::json::Fields;
 use super::response::{answer, failed};
 use crate::context::Admin;
 use crate::http::body::Download;
+
+/// A new snapshot that is open for its download.
+struct Opened {
+    written: SnapshotFile,
+    file: File,
+    length_bytes: u64,
+}
+
+/// Why the command has no snapshot to send.
+#[derive(Debug, thiserror::Error)]
+enum TakeError {
+    #[error(transparent)]
+    Snapshot(#[from] SnapshotError),
+    #[error("cannot read {}: {error}", .path.display())]
+    Open { path: PathBuf, error: io::Error },
+    #[error(transparent)]
+    Thread(JoinError),
+}
 
 /// Checks the setting that `snapshot` and `restore` require; the error is the response.
 pub(super) fn check_last_zxid(admin: &Admin, name: &str) -> Result<(), Response> {
@@ -42,8 +62,8 @@ pub(super) async fn run(
         query.get("streaming").is_none_or(|value| value.eq_ignore_ascii_case("true"));
     let worker = admin.clone();
     let written = spawn_blocking(move || take_and_open(&worker.server)).await;
-    match written.unwrap_or_else(|error| Err(error.to_string())) {
-        Ok((written, file, length_bytes)) => {
+    match written.unwrap_or_else(|error| Err(TakeError::Thread(error))) {
+        Ok(Opened { written, file, length_bytes }) => {
             let headers = [
                 ("last_zxid", written.zxid.to_string()),
                 ("snapshot_size", length_bytes.to_string()),
@@ -65,13 +85,13 @@ pub(super) async fn run(
 }
 
 /// Takes a snapshot and opens it, so that a purge cannot interrupt the download.
-fn take_and_open(server: &ServerHandle) -> Result<(SnapshotFile, File, u64), String> {
+fn take_and_open(server: &ServerHandle) -> Result<Opened, TakeError> {
     let written = server.take_snapshot()?;
     let opened = File::open(&written.path).and_then(|file| {
         let length_bytes = file.metadata()?.len();
         Ok((file, length_bytes))
     });
     let (file, length_bytes) =
-        opened.map_err(|error| format!("cannot read {}: {error}", written.path.display()))?;
-    Ok((written, file, length_bytes))
+        opened.map_err(|error| TakeError::Open { path: written.path.clone(), error })?;
+    Ok(Opened { written, file, length_bytes })
 }

@@ -125,7 +125,8 @@ const fn always(
 }
 
 const fn listing(names: &'static [&'static str], handler: ListingHandler) -> Command {
-    let (action, requirement) = (Action::Listing(handler), Requirement::Anyone);
+    let action = Action::Listing(handler);
+    let requirement = Requirement::Anyone;
     Command { names, needs_serving: true, action, requirement }
 }
 

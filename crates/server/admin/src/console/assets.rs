@@ -68,7 +68,10 @@ impl Asset {
     fn respond(&'static self, request: &HeaderMap) -> Response {
         let (etag, compressed) = self.prepared.get_or_init(|| self.prepare());
         let has = |name: HeaderName, part: &str| {
-            request.get_all(name).iter().any(|it| it.to_str().is_ok_and(|it| it.contains(part)))
+            request
+                .get_all(name)
+                .iter()
+                .any(|value| value.to_str().is_ok_and(|text| text.contains(part)))
         };
         let headers = [
             (CONTENT_TYPE, self.content_type),
@@ -86,7 +89,8 @@ impl Asset {
     }
 
     fn prepare(&self) -> (String, Option<Vec<u8>>) {
-        let (mut crc, mut gzip) = (Crc::new(), GzEncoder::new(Vec::new(), Compression::best()));
+        let mut crc = Crc::new();
+        let mut gzip = GzEncoder::new(Vec::new(), Compression::best());
         crc.update(self.bytes);
         let compressed = gzip.write_all(self.bytes).and_then(|()| gzip.finish());
         (format!("W/\"{:x}-{:08x}\"", self.bytes.len(), crc.sum()), compressed.ok())

@@ -17,7 +17,10 @@ pub(super) fn check_host(server: &ServerHandle, headers: &HeaderMap) -> Result<(
     let Some(value) = headers.get(HOST) else { return Ok(()) };
     let name = value.to_str().ok().and_then(host_of).unwrap_or_default();
     let is_address = name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
-    if is_address || is_own_name(server, &name) || listed(server).any(|it| matches(it, &name)) {
+    if is_address
+        || is_own_name(server, &name)
+        || listed(server).any(|pattern| matches(pattern, &name))
+    {
         return Ok(());
     }
     let text = format!(
@@ -35,7 +38,8 @@ pub(super) fn check_origin(server: &ServerHandle, headers: &HeaderMap) -> Result
         (_, None) => true,
         (_, Some(origin)) => origin.split_once("://").is_some_and(|(_, authority)| {
             // A proxy may have replaced the Host header. A pattern would admit sibling sites.
-            let is_listed = |name: String| listed(server).any(|it| it.eq_ignore_ascii_case(&name));
+            let is_listed =
+                |name: String| listed(server).any(|host| host.eq_ignore_ascii_case(&name));
             text(HOST.as_str()).is_some_and(|host| host.eq_ignore_ascii_case(authority))
                 || host_of(authority).is_some_and(is_listed)
         }),
@@ -70,11 +74,16 @@ fn host_of(authority: &str) -> Option<String> {
 }
 
 fn is_own_name(server: &ServerHandle, name: &str) -> bool {
-    let (config, list) = (server.config(), server.status().members());
+    let config = server.config();
+    let list = server.status().members();
     let machine = gethostname::gethostname().to_string_lossy().into_owned();
     let listeners = [&config.listeners.plain, &config.listeners.secure];
-    let bound = listeners.into_iter().flatten().filter_map(|it| it.host.as_deref());
-    let members = list.members.values().flat_map(|it| &it.addresses).map(|it| it.host.as_str());
+    let bound = listeners.into_iter().flatten().filter_map(|listener| listener.host.as_deref());
+    let members = list
+        .members
+        .values()
+        .flat_map(|member| &member.addresses)
+        .map(|address| address.host.as_str());
     let fixed = ["localhost", "*.localhost", &machine, &config.admin.address];
     fixed.into_iter().chain(bound).chain(members).any(|own| matches(own, name))
 }

@@ -31,23 +31,26 @@ pub(crate) async fn get(
     Extension(access): Extension<Access>,
     Query(parameters): Query<Parameters>,
 ) -> Result<Response, RouteError> {
-    let is_wanted = |it: &Resolution| parameters.window.is_none_or(|window| window == it.window_s);
+    let is_wanted = |resolution: &Resolution| {
+        parameters.window.is_none_or(|window| window == resolution.window_s)
+    };
     let Some(resolution) = RESOLUTIONS.iter().position(is_wanted) else {
         return Err(RouteError::new(
             StatusCode::BAD_REQUEST,
             "window must be 300, 3600 or 86400 seconds",
         ));
     };
-    let (server, account) = (admin.server.clone(), access.memory());
+    let server = admin.server.clone();
+    let account = access.memory();
     let answer = move || {
-        let (members, Resolution { window_s, step_ms, .. }) =
-            (server.member_ports(), RESOLUTIONS[resolution]);
+        let members = server.member_ports();
+        let Resolution { window_s, step_ms, .. } = RESOLUTIONS[resolution];
         let _memory = account
             .reserve(members.len() * (window_s * 1000 / step_ms) as usize * POINT_BYTES)
             .map_err(history::Error::from)?;
         let servers: Value = thread::scope(|scope| {
             let asking = Vec::from_iter(
-                members.iter().map(|it| scope.spawn(|| of_member(&server, it, resolution))),
+                members.iter().map(|member| scope.spawn(|| of_member(&server, member, resolution))),
             );
             asking.into_iter().filter_map(|thread| thread.join().ok()).collect()
         });

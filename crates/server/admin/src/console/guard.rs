@@ -82,9 +82,12 @@ async fn with_code(response: Response) -> Response {
     let (mut head, body) = response.into_parts();
     let bytes = to_bytes(body, ERROR_MAX_BYTES).await.unwrap_or_default();
     let object = serde_json::from_slice(&bytes).ok().filter(Value::is_object);
-    let mut body = object.unwrap_or_else(|| match bytes.is_empty() {
-        true => json!({ "error": head.status.canonical_reason() }),
-        false => json!({ "error": String::from_utf8_lossy(&bytes) }),
+    let mut body = object.unwrap_or_else(|| {
+        if bytes.is_empty() {
+            json!({ "error": head.status.canonical_reason() })
+        } else {
+            json!({ "error": String::from_utf8_lossy(&bytes) })
+        }
     });
     complete_error(&mut body, head.status);
     head.headers.remove("content-length");

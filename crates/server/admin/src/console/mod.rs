@@ -35,7 +35,7 @@ pub(super) fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin
     }
     // Commands at the root keep their index there.
     let has_free_root = !config.admin.command_url.trim_matches('/').is_empty();
-    let routes = assets::routes(has_free_root)
+    let mut routes = assets::routes(has_free_root)
         .route("GET /api/session", SignIn, sessions::own)
         .route("GET /api/client", Requirement::Capability(Observe, "session"), sessions::other)
         .route("GET /api/sessions", super::sessions::LIST, super::sessions::list)
@@ -49,9 +49,10 @@ pub(super) fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin
             members::changes::transfer_leader,
         )
         .merge(client_routes.map(|router| router.with_state(())));
-    ["GET", "POST", "PUT", "DELETE"].into_iter().fold(routes, |routes, method| {
-        routes.route(&format!("{method} /api/{{*rest}}"), Client, unknown)
-    })
+    for method in ["GET", "POST", "PUT", "DELETE"] {
+        routes = routes.route(&format!("{method} /api/{{*rest}}"), Client, unknown);
+    }
+    routes
 }
 
 /// Whether a route is one of the JSON API.
@@ -65,7 +66,8 @@ async fn changes(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, RouteError> {
-    super::changes::require_enabled(&admin.server).map_err(|it| it.with("code", "disabled"))?;
+    super::changes::require_enabled(&admin.server)
+        .map_err(|error| error.with("code", "disabled"))?;
     super::changes::get_for(&admin, &access, &uri, &headers).await
 }
 

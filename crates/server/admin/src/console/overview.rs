@@ -39,5 +39,7 @@ pub(super) async fn get(State(admin): State<Arc<Admin>>) -> Result<Response, Rou
         answer["time"] = time_ms.into();
         json_response(&last.insert((Instant::now(), answer)).1)
     };
-    spawn_blocking(ask).await.map_err(|it| RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, it))
+    spawn_blocking(ask)
+        .await
+        .map_err(|error| RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, error))
 }

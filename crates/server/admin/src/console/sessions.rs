@@ -22,13 +22,16 @@ pub(super) async fn own(
     State(admin): State<Arc<Admin>>,
     Extension(access): Extension<Access>,
 ) -> Response {
-    let (server, config) = (&admin.server, admin.server.config());
+    let server = &admin.server;
+    let config = admin.server.config();
     let mode = config.admin.console.mode;
     let users = access.ids().iter().filter(|id| matches!(id.scheme(), "digest" | "x509"));
     let identities = users.map(|id| format!("{}:{}", id.scheme(), server.rules().user_name(id)));
     let is_admitted = access.authenticate().is_ok();
     let is_administrator = access.authorize(Capability::Observe).is_ok();
-    let capabilities = Capability::GRANTABLE.into_iter().filter(|it| access.authorize(*it).is_ok());
+    let capabilities = Capability::GRANTABLE
+        .into_iter()
+        .filter(|capability| access.authorize(*capability).is_ok());
     let has_actions = mode == ConsoleMode::ReadWrite && config.is_distributed();
     json_response(&json!({
         "mode": mode.name(),
@@ -53,9 +56,11 @@ pub(super) async fn other(
     Extension(access): Extension<Access>,
     Query(query): Query<SessionQuery>,
 ) -> Response {
-    let (server, caller) = (admin.server.clone(), access.clone());
+    let server = admin.server.clone();
+    let caller = access.clone();
     admin.commands.answer(&caller, move || {
-        let (session, tree) = (query.id()?, server.tree());
+        let session = query.id()?;
+        let tree = server.tree();
         let mut paths = BTreeSet::new();
         tree.each_ephemeral(session, |path, _| {
             if paths.len() == EPHEMERALS_MAX {

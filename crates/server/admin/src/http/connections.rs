@@ -61,7 +61,8 @@ impl Connections {
             );
         }
         table.counter += 1;
-        let (id, (open, closed)) = (table.counter, oneshot::channel());
+        let id = table.counter;
+        let (open, closed) = oneshot::channel();
         table.entries.insert(id, Entry { address, used: id, pins: 0, _open: open });
         (Connection { table: self.table.clone(), id }, closed)
     }
@@ -129,7 +130,8 @@ mod tests {
         let _pin = all[1].0.pin();
         all[2].0.mark_used();
         all.extend([2, 3].map(add));
-        let closed = all.iter_mut().map(|(_, it)| it.try_recv() == Err(TryRecvError::Closed));
+        let closed =
+            all.iter_mut().map(|(_, closed)| closed.try_recv() == Err(TryRecvError::Closed));
         assert_eq!(Vec::from_iter(closed), [false, false, false, true, false, false]);
     }
 }

@@ -67,7 +67,8 @@ impl AdminServer {
     /// Starts the configured listeners with more routes below `/api/`. Those are behind the console's
     /// guards, and get an `Access` with each request.
     pub fn start_with_api(server: &Arc<ServerHandle>, api: Routes) -> Self {
-        let (admin, metrics) = (ports::admin(server.config()), ports::metrics(server.config()));
+        let admin = ports::admin(server.config());
+        let metrics = ports::metrics(server.config());
         for port in admin.iter().chain(&metrics) {
             port.transport.report_expiry(server);
         }
@@ -90,8 +91,9 @@ impl AdminServer {
         let body = move || {
             let admin = admin.map(|port| (port, router(state.clone(), api)));
             let metrics = metrics.into_iter().map(|port| (port, metrics_router(state.clone())));
-            let exporters =
-                exporters.into_iter().map(|(port, it)| (port, jmx_router(state.clone(), it)));
+            let exporters = exporters
+                .into_iter()
+                .map(|(port, exporter)| (port, jmx_router(state.clone(), exporter)));
             if let Err(error) =
                 run(&server, admin.into_iter().chain(metrics).chain(exporters), stopped)
             {
@@ -168,7 +170,7 @@ struct Endpoint {
 fn connections_max(server: &ServerHandle) -> usize {
     let by_descriptors = usize::try_from(descriptors_max()).map_or(usize::MAX, |max| max / 16);
     let by_memory =
-        memory_limit(server.config()).map_or(usize::MAX, |it| it / 25 / BUFFER_MAX_BYTES);
+        memory_limit(server.config()).map_or(usize::MAX, |limit| limit / 25 / BUFFER_MAX_BYTES);
     by_descriptors.min(by_memory).clamp(CONNECTIONS_MIN, CONNECTIONS_MAX)
 }
 

@@ -44,7 +44,9 @@ pub(super) fn admin(config: &Config) -> Option<Port> {
             return None;
         }
     };
-    let (address, port, url) = (&admin.address, admin.port, &admin.command_url);
+    let address = &admin.address;
+    let port = admin.port;
+    let url = &admin.command_url;
     let number = u16::try_from(port).map_err(|_| OpenError::Number(InvalidPort(port.to_string())));
     match number.and_then(|number| listen(address, number)) {
         Ok(listener) => {
@@ -101,7 +103,8 @@ fn metrics_port(
     let open = |transport| Ok(Port { listener: listen(host, port.number.clone()?)?, transport });
     match transport.map_err(OpenError::Tls).and_then(open) {
         Ok(opened) => {
-            let (port, kind) = (opened.listener.address.port(), opened.transport.name());
+            let port = opened.listener.address.port();
+            let kind = opened.transport.name();
             info!("Starting /metrics {kind} endpoint at host: {host}, port: {port}");
             Some(opened)
         }

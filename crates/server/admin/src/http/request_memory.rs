@@ -27,11 +27,15 @@ pub(crate) fn count_response(
     response: Response,
 ) -> Result<Response, RouteError> {
     let size = response.body().size_hint().exact().filter(|size| *size > UNCOUNTED_MAX_BYTES);
-    let is_file = response.headers().get("content-type").is_some_and(|it| it == FILE_TYPE);
+    let is_file = response
+        .headers()
+        .get("content-type")
+        .is_some_and(|content_type| content_type == FILE_TYPE);
     let Some(size) = size.filter(|_| !is_file) else { return Ok(response) };
-    let memory = account.reserve(size as usize).map_err(|error| match is_read {
-        true => RouteError::from(history::Error::from(error)),
-        false => {
+    let memory = account.reserve(size as usize).map_err(|error| {
+        if is_read {
+            RouteError::from(history::Error::from(error))
+        } else {
             let text = format!("the request ended with status {}, but {error}", response.status());
             RouteError::new(StatusCode::TOO_MANY_REQUESTS, text).with("code", "limit")
         }

@@ -13,8 +13,13 @@ use tokio::task::{JoinError, spawn_blocking};
 use super::route_error::{RouteError, json_response};
 use crate::authorization::access::Access;
 
-/// Who holds slots: an address, and why it is an administrator, if it is one.
-pub(crate) type Holder = (Source, Option<Grant>);
+/// Who holds slots.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct Holder {
+    pub(crate) source: Source,
+    /// Why the caller is an administrator, if it is one.
+    pub(crate) grant: Option<Grant>,
+}
 
 /// Slots that all callers share, and more that only administrators get.
 #[derive(Debug)]
@@ -67,7 +72,11 @@ impl Slots {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, JoinError> {
         let slot = self.acquire(access).await;
-        spawn_blocking(move || (work(), drop(slot)).0).await
+        spawn_blocking(move || {
+            let _slot = slot;
+            work()
+        })
+        .await
     }
 
     /// As [`Slots::run_blocking`], for a JSON route.
@@ -83,7 +92,7 @@ impl Slots {
 
     fn try_acquire_for(&self, holder: Holder) -> Option<Slot> {
         let own = self.allowance(holder).try_acquire_owned().ok()?;
-        let reserved = || holder.1.and_then(|_| self.reserved.clone().try_acquire_owned().ok());
+        let reserved = || holder.grant.and_then(|_| self.reserved.clone().try_acquire_owned().ok());
         let slot = self.shared.clone().try_acquire_owned().ok().or_else(reserved)?;
         Some(Slot { _permits: [own, slot] })
     }
@@ -93,7 +102,7 @@ impl Slots {
         let slot = tokio::select! {
             biased;
             slot = self.shared.clone().acquire_owned() => slot,
-            slot = self.reserved.clone().acquire_owned(), if holder.1.is_some() => slot,
+            slot = self.reserved.clone().acquire_owned(), if holder.grant.is_some() => slot,
         };
         Slot { _permits: [own, slot].map(|permit| permit.expect("no semaphore is ever closed")) }
     }
@@ -103,7 +112,7 @@ impl Slots {
         let mut by_holder = self.by_holder.lock().unwrap_or_else(PoisonError::into_inner);
         by_holder.get(&holder).and_then(Weak::upgrade).unwrap_or_else(|| {
             by_holder.retain(|_, allowance| allowance.strong_count() > 0);
-            let count = if holder.1.is_some() { self.shared_count } else { self.per_address };
+            let count = if holder.grant.is_some() { self.shared_count } else { self.per_address };
             let allowance = Arc::new(Semaphore::new(count));
             by_holder.insert(holder, Arc::downgrade(&allowance));
             allowance
@@ -120,7 +129,7 @@ mod tests {
     use super::*;
 
     fn holder(host: u8, grant: Option<Grant>) -> Holder {
-        (IpAddr::from([192, 0, 2, host]).into(), grant)
+        Holder { source: IpAddr::from([192, 0, 2, host]).into(), grant }
     }
 
     fn take_all(slots: &Slots, holder: Holder) -> Vec<Slot> {
@@ -134,18 +143,19 @@ mod tests {
             .map(|(host, grant)| take_all(&slots, holder(host, grant)));
         assert_eq!(held.each_ref().map(Vec::len), [4, 4, 0, 2]);
         drop(held);
-        let held =
-            [Grant::OwnMachine, Grant::SuperUser].map(|it| take_all(&slots, holder(1, Some(it))));
+        let held = [Grant::OwnMachine, Grant::SuperUser]
+            .map(|grant| take_all(&slots, holder(1, Some(grant))));
         assert_eq!(held.each_ref().map(Vec::len), [8, 2]);
         assert_eq!(slots.by_holder.lock().unwrap().len(), 2);
     }
 
     #[test]
     fn a_caller_with_many_requests_does_not_get_ahead_of_another() {
-        let (slots, context) = (Slots::new(1, 0), &mut Context::from_waker(Waker::noop()));
+        let slots = Slots::new(1, 0);
+        let context = &mut Context::from_waker(Waker::noop());
         let first = slots.try_acquire_for(holder(1, None));
-        let (mut second, mut other) =
-            (pin!(slots.acquire_for(holder(1, None))), pin!(slots.acquire_for(holder(2, None))));
+        let mut second = pin!(slots.acquire_for(holder(1, None)));
+        let mut other = pin!(slots.acquire_for(holder(2, None)));
         assert!(
             second.as_mut().poll(context).is_pending() && other.as_mut().poll(context).is_pending()
         );

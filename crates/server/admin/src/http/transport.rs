@@ -40,8 +40,10 @@ pub(super) struct HttpsKeys {
 impl HttpsKeys {
     /// `port` names it in the log and in the metric.
     pub(crate) fn load(port: &'static str, settings: Settings) -> Result<Self, tls::Error> {
-        let (keys, is_open) = (Arc::new(ServerKeys::reloadable(settings)?), Arc::new(()));
-        let (watched, users) = (keys.clone(), Arc::downgrade(&is_open));
+        let keys = Arc::new(ServerKeys::reloadable(settings)?);
+        let is_open = Arc::new(());
+        let watched = keys.clone();
+        let users = Arc::downgrade(&is_open);
         let watch = move || {
             while users.strong_count() > 0 {
                 refresh_keys(port, &watched, |_| ());

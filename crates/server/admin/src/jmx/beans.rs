@@ -18,17 +18,19 @@ pub(super) fn each(server: &ServerHandle, put: &mut dyn FnMut(Bean)) {
         let properties = path.iter().enumerate().map(property).collect();
         put(Bean { domain: "org.apache.ZooKeeperService", properties, attributes });
     };
-    let (config, view) = (server.config(), server.member());
+    let config = server.config();
+    let view = server.member();
     let path = match config.ensemble.my_id.filter(|_| config.is_distributed()) {
         None if server.client_port() < 0 => {
             vec![format!("StandaloneServer_port{}", server.secure_client_port())]
         }
         None => vec![format!("StandaloneServer_port{}", server.client_port())],
         Some(me) => {
-            let (root, own) = (format!("ReplicatedServer_id{me}"), format!("replica.{me}"));
+            let root = format!("ReplicatedServer_id{me}");
+            let own = format!("replica.{me}");
             put(&[&root], ensemble(server, &root));
-            let (members, leader) =
-                (server.status().members(), view.as_ref().and_then(|it| it.leader));
+            let members = server.status().members();
+            let leader = view.as_ref().and_then(|view| view.leader);
             for member in members.members.values().filter(|member| member.id != me) {
                 let name = format!("replica.{}", member.id);
                 put(&[&root, &name], replica(&name, Some(member), leader == Some(member.id)));
@@ -89,7 +91,8 @@ pub(super) fn start_time(server: &ServerHandle) -> (&'static str, Value) {
 }
 
 fn ensemble(server: &ServerHandle, name: &str) -> Attributes {
-    let (config, ensemble) = (server.config(), &server.config().ensemble);
+    let config = server.config();
+    let ensemble = &server.config().ensemble;
     vec![
         ("DigestEnabled", config.tree.digest.into()),
         ("InitLimit", ensemble.init_limit_ticks.into()),
@@ -105,28 +108,33 @@ fn ensemble(server: &ServerHandle, name: &str) -> Attributes {
 fn replica(name: &str, member: Option<&Member>, is_leader: bool) -> Attributes {
     let addresses = |port: fn(&PeerAddress) -> u16| {
         let all = member.iter().flat_map(|member| &member.addresses);
-        all.map(|it| format!("{}:{}", it.host, port(it))).collect::<Vec<_>>().join("|").into()
+        all.map(|address| format!("{}:{}", address.host, port(address)))
+            .collect::<Vec<_>>()
+            .join("|")
+            .into()
     };
     let client = member.and_then(|member| member.client.as_ref()).map(ToString::to_string);
     let role = member.map_or("participant".to_owned(), |member| member.role.to_string());
     vec![
         ("ClientAddress", client.unwrap_or_default().into()),
-        ("ElectionAddress", addresses(|it| it.election_port)),
+        ("ElectionAddress", addresses(|address| address.election_port)),
         ("Leader", is_leader.into()),
         ("LearnerType", role.to_uppercase().into()),
         ("Name", name.to_owned().into()),
-        ("QuorumAddress", addresses(|it| it.quorum_port)),
+        ("QuorumAddress", addresses(|address| address.quorum_port)),
     ]
 }
 
 fn local_replica(server: &ServerHandle, view: Option<&MemberView>, is_listed: bool) -> Attributes {
-    let (config, ensemble) = (server.config(), &server.config().ensemble);
+    let config = server.config();
+    let ensemble = &server.config().ensemble;
     let state = match view.map(|view| view.state) {
         Some(ServerState::Looking) | None => "leaderelection".to_owned(),
         Some(state) => format!("{state:?}").to_lowercase(),
     };
-    let led_ms =
-        view.and_then(|it| it.leading.as_ref()).map_or(0, |it| server.uptime_ms() - it.started_ms);
+    let led_ms = view
+        .and_then(|view| view.leading.as_ref())
+        .map_or(0, |leading| server.uptime_ms() - leading.started_ms);
     let mut attributes = vec![
         ("ConfigVersion", server.status().members().version.into()),
         ("ElectionType", 3.into()),

@@ -67,7 +67,8 @@ impl Exporter {
     }
 
     fn page(&self, server: &ServerHandle) -> String {
-        let (began, rules) = (Instant::now(), self.current_rules());
+        let began = Instant::now();
+        let rules = self.current_rules();
         let mut page = Page::new(&rules, self.naming);
         beans::each(server, &mut |bean| page.add(&bean));
         let failed = page.failed_rules().first();

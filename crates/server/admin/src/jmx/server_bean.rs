@@ -69,7 +69,10 @@ fn statistics(server: &ServerHandle) -> Attributes {
         ("PacketsReceived", stats.packets_received.into()),
         ("PacketsSent", stats.packets_sent.into()),
         ("SecureClientAddress", secure.map(ToString::to_string).unwrap_or_default().into()),
-        ("SecureClientPort", secure.map(|it| it.port.to_string()).unwrap_or_default().into()),
+        (
+            "SecureClientPort",
+            secure.map(|address| address.port.to_string()).unwrap_or_default().into(),
+        ),
         start_time(server),
         ("TxnLogElapsedSyncTime", stats.last_sync_ms.into()),
         ("Version", server.version().full().into()),
@@ -77,8 +80,10 @@ fn statistics(server: &ServerHandle) -> Attributes {
 }
 
 fn settings(config: &Config) -> Attributes {
-    let (connections, requests) = (&config.connection_throttle, &config.request_throttle);
-    let (storage, limits) = (&config.storage, &config.limits);
+    let connections = &config.connection_throttle;
+    let requests = &config.request_throttle;
+    let storage = &config.storage;
+    let limits = &config.limits;
     vec![
         ("ConnectionDecreaseRatio", connections.decrease_ratio.into()),
         ("ConnectionDropDecrease", connections.drop_decrease.into()),
@@ -113,8 +118,10 @@ fn of_role(server: &ServerHandle, view: &MemberView) -> Attributes {
     let members = server.status().members();
     let master = members.members.get(&proto::ServerId(server.status().learner_master()));
     let master = master.and_then(|member| member.addresses.first());
-    let master: Value =
-        master.map(|it| format!("{}:{}", it.host, it.quorum_port)).unwrap_or_default().into();
+    let master: Value = master
+        .map(|address| format!("{}:{}", address.host, address.quorum_port))
+        .unwrap_or_default()
+        .into();
     let revalidations = server.query_core(|peer| peer.pending_revalidations() as u64).unwrap_or(0);
     let learner =
         [("PendingRevalidationCount", revalidations.into()), ("QuorumAddress", master.clone())];

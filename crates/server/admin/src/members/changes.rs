@@ -52,7 +52,8 @@ pub(crate) async fn transfer_leader(
     Extension(access): Extension<Access>,
     query: Result<Query<TransferQuery>, QueryRejection>,
 ) -> Response {
-    let (server, address) = (admin.server.clone(), access.address());
+    let server = admin.server.clone();
+    let address = access.address();
     let work = move || {
         let target = query.map_err(bad_request)?.target.map(ServerId);
         require_ensemble(&server)?;
@@ -71,7 +72,8 @@ pub(crate) async fn reconfig(
     Extension(access): Extension<Access>,
     query: Result<Query<ReconfigQuery>, QueryRejection>,
 ) -> Response {
-    let (server, address) = (admin.server.clone(), access.address());
+    let server = admin.server.clone();
+    let address = access.address();
     // The capability has decided, so the ACL of /zookeeper/config must not. But `openRoot` gives
     // strangers only what the ACLs give them.
     let mut ids = access.ids().to_vec();

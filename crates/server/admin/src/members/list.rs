@@ -80,9 +80,12 @@ fn row(
     detail: Detail,
 ) -> Value {
     // Earlier epochs are complete on every server that serves.
-    let lag = |(own, newest): (Zxid, Zxid)| match own.epoch() == newest.epoch() {
-        true => newest.counter().saturating_sub(own.counter()),
-        false => newest.counter(),
+    let lag = |(own, newest): (Zxid, Zxid)| {
+        if own.epoch() == newest.epoch() {
+            newest.counter().saturating_sub(own.counter())
+        } else {
+            newest.counter()
+        }
     };
     let mut row = json!({
         "id": id,

@@ -63,7 +63,8 @@ impl AccessLog {
 
     /// Logs a use. [`AccessLog::audit`] follows when its outcome is known.
     pub fn granted(&self, attempt: Attempt<'_>, grant: Grant) {
-        let (access, Attempt { caller, capability, .. }) = (&self.rules.access, attempt);
+        let access = &self.rules.access;
+        let Attempt { caller, capability, .. } = attempt;
         // Reading the record needs that capability, and must not add to it.
         let is_dry_run =
             access.is_active() && !access.is_enabled() && capability != Capability::Administer;
@@ -98,7 +99,8 @@ impl AccessLog {
     }
 
     pub fn refused(&self, attempt: Attempt<'_>, reason: &dyn fmt::Display) {
-        let (access, Attempt { caller, capability, .. }) = (&self.rules.access, attempt);
+        let access = &self.rules.access;
+        let Attempt { caller, capability, .. } = attempt;
         // On the client port, commands also ask for things that they can do without.
         if access.is_enabled()
             && attempt.session.is_none()
@@ -120,7 +122,8 @@ impl AccessLog {
             return;
         }
         let Attempt { caller, session, operation, znode, .. } = attempt;
-        let (user, ip) = (audit::user(&self.rules, caller.ids), Some(caller.address));
+        let user = audit::user(&self.rules, caller.ids);
+        let ip = Some(caller.address);
         Entry { session, user: Some(&user), ip, operation, znode, ..Entry::default() }.log(outcome);
     }
 

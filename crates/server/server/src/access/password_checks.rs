@@ -69,9 +69,10 @@ impl State {
         if self.wrong.len() >= RESULTS_MAX {
             self.wrong.clear();
         }
-        match is_right {
-            true => _ = self.right.insert(password.salt, login),
-            false => _ = self.wrong.insert((password.salt, login)),
+        if is_right {
+            self.right.insert(password.salt, login);
+        } else {
+            self.wrong.insert((password.salt, login));
         }
     }
 }
@@ -80,11 +81,14 @@ impl PasswordChecks {
     /// It never waits for a hash.
     pub(crate) fn check(&self, table: &Table, login: &Login, source: Source) -> Verdict {
         let Some(passwords) = table.passwords(login.user()) else { return Verdict::NoUser };
-        let (source, mut state) = (source.of_user(login.user()), self.lock());
+        let source = source.of_user(login.user());
+        let mut state = self.lock();
         if state.busy.contains(&source) {
             return Verdict::Pending;
         }
-        if let Some(password) = passwords.iter().find(|it| state.result(login, it).is_none()) {
+        if let Some(password) =
+            passwords.iter().find(|password| state.result(login, password).is_none())
+        {
             if state.queue.len() < QUEUE_MAX {
                 state.queue.push_back((source, login.clone(), password.clone()));
                 state.busy.insert(source);
@@ -93,15 +97,16 @@ impl PasswordChecks {
             return Verdict::Pending;
         }
         // The newest expires last.
-        let right = passwords.iter().rfind(|it| state.result(login, it) == Some(true));
+        let right = passwords.iter().rfind(|password| state.result(login, password) == Some(true));
         right.map_or(Verdict::Wrong, |password| Verdict::Right(password.id(login.user())))
     }
 
     /// The body of the thread. It calls `checked` after each result.
     pub(crate) fn run(&self, status: &Status, checked: impl Fn()) {
         while !status.is_stopping() {
-            let waited =
-                self.queued.wait_timeout_while(self.lock(), IDLE_CHECK, |it| it.queue.is_empty());
+            let waited = self
+                .queued
+                .wait_timeout_while(self.lock(), IDLE_CHECK, |state| state.queue.is_empty());
             drop(waited);
             if self.hash_next() {
                 checked();
@@ -152,7 +157,8 @@ mod tests {
 
     #[test]
     fn ten_thousand_logins_and_all_later_guesses_cost_one_hash() {
-        let (checks, table) = (PasswordChecks::default(), table());
+        let checks = PasswordChecks::default();
+        let table = table();
         let check = |text| checks.check(&table, &login(text), source(1));
         assert!((0..10_000).all(|_| check("alice:right") == Verdict::Pending));
         assert_eq!(std::iter::from_fn(|| checks.hash_next().then_some(())).count(), 1);
@@ -162,7 +168,8 @@ mod tests {
 
     #[test]
     fn a_guesser_has_one_place_in_the_queue() {
-        let (checks, table) = (PasswordChecks::default(), table());
+        let checks = PasswordChecks::default();
+        let table = table();
         let check = |text: &str, host| checks.check(&table, &login(text), source(host));
         (0..100).for_each(|number| _ = check(&format!("alice:{number}"), 1));
         assert_eq!(check("alice:right", 2), Verdict::Pending);

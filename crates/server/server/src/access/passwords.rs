@@ -232,7 +232,8 @@ mod tests {
 
     #[test]
     fn failures_are_forgotten() {
-        let (throttle, later_us) = (PasswordThrottle::default(), 2 * FORGET_US);
+        let throttle = PasswordThrottle::default();
+        let later_us = 2 * FORGET_US;
         guess(&throttle, 8);
         assert_eq!(throttle.sasl_delay_us(GUESSER, later_us), 0);
         throttle.sasl_failed(GUESSER, later_us);

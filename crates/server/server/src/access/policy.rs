@@ -195,11 +195,12 @@ impl Policy {
     /// nor has ADMIN on `/`: any password is an identity then.
     pub(crate) fn is_right_password(&self, digest: &str, root: Option<&AclList>) -> Option<bool> {
         let root = root.map(|root| self.root_acl(root));
-        let super_digest = self.rules.digest.as_ref().and_then(|it| it.super_digest.as_deref());
+        let super_digest = self.rules.digest.as_ref().and_then(|rule| rule.super_digest.as_deref());
         let in_root = root.iter().flat_map(|root| root.digests());
-        let (mut is_protected, mut is_right) = (false, false);
+        let mut is_protected = false;
+        let mut is_right = false;
         for (known, is_administrator) in
-            super_digest.map(|it| (it, true)).into_iter().chain(in_root)
+            super_digest.map(|digest| (digest, true)).into_iter().chain(in_root)
         {
             is_protected |= is_administrator && known.split(':').next() == digest.split(':').next();
             is_right |= known == digest;
@@ -345,7 +346,8 @@ mod tests {
 
     #[test]
     fn skipping_acls_makes_no_stranger_an_administrator() {
-        let (policy, root) = (Policy { skips_acls: true, ..policy() }, ["31 digest eve:x"]);
+        let policy = Policy { skips_acls: true, ..policy() };
+        let root = ["31 digest eve:x"];
         assert_eq!(check(&policy, &root, &["digest made:up"], Remote), Err(Denial::NotLocal));
         assert_eq!(check(&policy, &root, &["digest eve:x"], Remote), Ok(Grant::RootAcl));
         assert_eq!(check(&policy, &root, &[], Local), Ok(Grant::OwnMachine));

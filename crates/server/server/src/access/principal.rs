@@ -54,7 +54,8 @@ impl Origin {
     /// `peer` and `own` are the two ends of a socket. A loopback peer alone is not enough: the
     /// sidecar of a service mesh connects from 127.0.0.6 to the pod's address.
     pub fn of(peer: IpAddr, own: IpAddr) -> Self {
-        let (peer, own) = (peer.to_canonical(), own.to_canonical());
+        let peer = peer.to_canonical();
+        let own = own.to_canonical();
         let is_local = peer == own || (peer.is_loopback() && own.is_loopback());
         if is_local { Origin::Local } else { Origin::Remote }
     }

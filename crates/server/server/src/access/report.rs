@@ -29,12 +29,12 @@ fn status(rules: &Rules, config: &Config) -> Value {
     let authenticates =
         (ensemble.tls.enabled && !ensemble.tls.port_unification) || ensemble.sasl.server_required;
     let refusals = rules.access.refusals();
-    let rows = refusals.counts.iter().map(|(it, count)| {
+    let rows = refusals.counts.iter().map(|(refusal, count)| {
         json!({
-            "address": it.address,
-            "identities": it.identities,
-            "action": it.action,
-            "path": it.path,
+            "address": refusal.address,
+            "identities": refusal.identities,
+            "action": refusal.action,
+            "path": refusal.path,
             "count": count,
         })
     });
@@ -59,7 +59,7 @@ fn explain(user: &str, path: &str, rules: &Rules, tree: &DataTree) -> Option<Val
         by_capability(path, *bit, has)
             .unwrap_or_else(|| rules.allows_under(&table, path, &acl, *bit, &ids))
     };
-    let entry = |it: &proto::Acl| json!({ "scheme": it.id.scheme(), "id": it.id.text(), "permissions": it.perms });
+    let entry = |entry: &proto::Acl| json!({ "scheme": entry.id.scheme(), "id": entry.id.text(), "permissions": entry.perms });
     let shown = |acl| Vec::from_iter(peer::read::masked(acl).entries().iter().map(entry));
     Some(json!({
         "protected_by": table.protected_top(path),
@@ -93,8 +93,10 @@ fn ids_of(user: &str, table: &Table) -> Option<Vec<Id>> {
 }
 
 pub(crate) fn log_change(earlier: &Table, table: &Table) {
-    let (document, mode) = (table.document(), table.mode().name());
-    let (users, roles) = (document.users.len(), document.roles.len());
+    let document = table.document();
+    let mode = table.mode().name();
+    let users = document.users.len();
+    let roles = document.roles.len();
     if earlier.mode() == Mode::Enabled && table.mode() != Mode::Enabled {
         warn!(
             "Access control has ended, by a command or a restore: only node ACLs protect the data"

@@ -55,7 +55,8 @@ impl Clients {
         sasl: Option<ClientSasl>,
         seed: u64,
     ) -> io::Result<Self> {
-        let (config, listeners) = (&shared.config, &shared.config.listeners);
+        let config = &shared.config;
+        let listeners = &shared.config.listeners;
         let now_ms = shared.clock.monotonic_ms();
         Ok(Clients {
             inboxes: polls.iter().map(IoInbox::new).collect::<io::Result<_>>()?,

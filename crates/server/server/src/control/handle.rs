@@ -27,7 +27,7 @@ use crate::observe::backup_age::BackupAge;
 use crate::observe::disk::DiskStatus;
 use crate::observe::events::Events;
 use crate::observe::metrics::Metrics;
-use crate::observe::snapshot_status::SnapshotFile;
+use crate::observe::snapshot_status::{SnapshotError, SnapshotFile};
 use crate::observe::stats::ServerStats;
 use crate::pipeline::{ClientSink, CoreHandle, Restore, RestoreError, history_id};
 use crate::shared::Shared;
@@ -340,9 +340,9 @@ impl ServerHandle {
     }
 
     /// Takes a new snapshot and waits for it.
-    pub fn take_snapshot(&self) -> Result<SnapshotFile, String> {
+    pub fn take_snapshot(&self) -> Result<SnapshotFile, SnapshotError> {
         if self.status().is_read_only() {
-            return Err("the server is read-only until it has a leader again".to_owned());
+            return Err(SnapshotError::ReadOnly);
         }
         let request = || self.core.post(Input::SnapshotWanted);
         self.shared.snapshots.take(request, || self.status().is_serving())
@@ -354,7 +354,9 @@ impl ServerHandle {
         snapshot: Box<dyn Read + Send>,
         is_administrator: bool,
     ) -> Result<Zxid, RestoreError> {
-        let (shared, core, io_threads) = (&*self.shared, &self.core, self.clients.io_threads());
+        let shared = &*self.shared;
+        let core = &self.core;
+        let io_threads = self.clients.io_threads();
         let snap_dir = self.snap_dir();
         Restore { shared, core, snap_dir, io_threads, is_administrator }.run(snapshot, || {
             self.clients.disconnect_all();
@@ -369,7 +371,8 @@ impl ServerHandle {
         loop {
             self.clients.four_letter.take(&mut requests, None);
             for request in requests.drain(..) {
-                let (conn, answer) = (request.conn, answer(&request).into_bytes());
+                let conn = request.conn;
+                let answer = answer(&request).into_bytes();
                 self.clients.send(conn.io(), IoMessage::Word { conn, answer });
             }
         }

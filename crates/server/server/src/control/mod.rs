@@ -21,7 +21,7 @@ pub use self::member::{LeadingView, MemberView};
 pub use self::monitoring::environment::ABSENT;
 pub use self::monitoring::ports::PROCESS_ID;
 pub use crate::clients::{ConnInfo, ConnStats, NO_OPERATION};
-pub use crate::observe::snapshot_status::SnapshotFile;
+pub use crate::observe::snapshot_status::{SnapshotError, SnapshotFile};
 pub use crate::pipeline::RestoreError;
 pub use crate::status::{Mode, State, Status};
 

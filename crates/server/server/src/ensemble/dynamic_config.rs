@@ -35,7 +35,8 @@ impl DynamicConfigFiles {
         let Source::File(main) = &config.source else { return None };
         let ensemble = &config.ensemble;
         let me = ensemble.my_id.filter(|_| ensemble.reconfig_enabled)?;
-        let (vfs, committed_version) = (Arc::new(OsVfs), ensemble.configured_version);
+        let vfs = Arc::new(OsVfs);
+        let committed_version = ensemble.configured_version;
         let files = DynamicConfigFiles { vfs, main: main.clone(), me, committed_version };
         if ensemble.dynamic_config_file.is_none() {
             files.back_up();
@@ -101,7 +102,8 @@ impl DynamicConfigFiles {
 
     /// Replaces a file atomically.
     fn replace(&self, suffix: &str, text: &[u8]) -> io::Result<()> {
-        let (path, tmp) = (self.beside(suffix), self.beside(&format!("{suffix}.tmp")));
+        let path = self.beside(suffix);
+        let tmp = self.beside(&format!("{suffix}.tmp"));
         let mut file = self.vfs.open(&tmp, OpenMode::Create)?;
         file.write_all_at(text, 0)?;
         file.sync_data()?;
@@ -190,7 +192,8 @@ mod tests {
     }
 
     fn files(vfs: &MemVfs, committed_version: i64) -> DynamicConfigFiles {
-        let (vfs, main) = (Arc::new(vfs.clone()), "/conf/zoo.cfg".into());
+        let vfs = Arc::new(vfs.clone());
+        let main = "/conf/zoo.cfg".into();
         DynamicConfigFiles { vfs, main, me: ServerId(1), committed_version }
     }
 
@@ -268,7 +271,8 @@ mod tests {
 
     #[test]
     fn a_crash_anywhere_leaves_a_list_and_its_successor() {
-        let (first, second) = (configuration("a:1:2", 5), configuration("a:3:4", 9));
+        let first = configuration("a:1:2", 5);
+        let second = configuration("a:3:4", 9);
         let steps = [
             View::new(configuration("a:1:2", 0), Some(first.clone())),
             View::new(first.clone(), None),

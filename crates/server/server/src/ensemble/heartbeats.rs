@@ -48,7 +48,8 @@ impl HeartbeatRepeater {
     pub(super) fn overdue(&self) -> Vec<Receiver> {
         let mut last_sent = self.lock();
         last_sent.retain(|_, sent| sent.elapsed() < self.sync_limit);
-        let is_overdue = |sent: &Instant| self.interval.is_some_and(|it| sent.elapsed() > it);
+        let is_overdue =
+            |sent: &Instant| self.interval.is_some_and(|interval| sent.elapsed() > interval);
         last_sent.iter().filter(|(_, sent)| is_overdue(sent)).map(|(to, _)| *to).collect()
     }
 

@@ -31,7 +31,9 @@ impl HistorySource for History {
         ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String> {
-        self.durable.wait_for(ends.last().copied().unwrap_or(after))?;
+        self.durable
+            .wait_for(ends.last().copied().unwrap_or(after))
+            .map_err(|timeout| timeout.to_string())?;
         self.files.entries(after, ends, each).map_err(|error| {
             if let EntriesError::BeginningMissing { .. } = error {
                 self.forget_purged();

@@ -51,7 +51,7 @@ impl LearnerNames {
                     Some(FromLearner::ObserverInfo { info, .. }) => ("observer", info),
                     _ => return,
                 };
-                self.lock().entry(*learner).and_modify(|it| it.server = info.server);
+                self.lock().entry(*learner).and_modify(|known| known.server = info.server);
                 info!("Connection from {} as {role}", self.of(*learner));
             }
             LearnerEvent::Disconnected(learner, why) => {
@@ -64,7 +64,7 @@ impl LearnerNames {
     }
 
     pub(super) fn of(&self, learner: LearnerId) -> String {
-        match self.lock().get(&learner).map(|it| (it.address, it.server)) {
+        match self.lock().get(&learner).map(|known| (known.address, known.server)) {
             Some((address, Some(server))) => format!("server {server} ({address})"),
             Some((address, None)) => address.to_string(),
             None => "a server that has disconnected".to_owned(),
@@ -73,7 +73,7 @@ impl LearnerNames {
 
     pub(super) fn joined(&self, learner: LearnerId, list: &Membership) {
         if self.set_joined(learner, true) == Some(false) {
-            let server = self.lock().get(&learner).and_then(|it| it.server);
+            let server = self.lock().get(&learner).and_then(|known| known.server);
             let is_listed = server.is_some_and(|id| list.members.contains_key(&id));
             let remark = if is_listed { "" } else { ", which is not in the server list" };
             let message = format!("In sync with {}{remark}", self.of(learner));

@@ -102,8 +102,10 @@ impl Links {
         let election = open_election_port(&shared, &core, &topology, &failures)?;
         watch_keys(&shared, topology.tls(), &topology.hosts)?;
         spawn_oracle_poller(&shared, &core)?;
-        let (role, commands) = (Mutex::new(Role::None), Mailbox::default());
-        let (topology, election) = (Mutex::new(topology), RwLock::new(Arc::new(election)));
+        let role = Mutex::new(Role::None);
+        let commands = Mailbox::default();
+        let topology = Mutex::new(topology);
+        let election = RwLock::new(Arc::new(election));
         let heartbeats = HeartbeatRepeater::new(&member_settings(&shared.config).limits);
         let names = Arc::new(LearnerNames::new(shared.events.clone()));
         Ok(Links {
@@ -193,9 +195,10 @@ impl Links {
     fn apply_view(&self, view: &View) {
         let mut topology = self.topology();
         let has_moved = topology.reconfigure(view);
-        let changed = match has_moved {
-            true => self.reopen_election_port(&topology),
-            false => self.election().set_members(&topology.election_peers()),
+        let changed = if has_moved {
+            self.reopen_election_port(&topology)
+        } else {
+            self.election().set_members(&topology.election_peers())
         };
         let me = topology.me;
         drop(topology);
@@ -253,7 +256,9 @@ impl Links {
         mut settings: LearnerPortSettings,
     ) -> Result<LearnerPort, LearnerPortError> {
         settings.reactor = Some(self.clients.clone());
-        let (shared, core, names) = (self.shared.clone(), self.core.clone(), self.names.clone());
+        let shared = self.shared.clone();
+        let core = self.core.clone();
+        let names = self.names.clone();
         let events = move |event| {
             names.observe(&event);
             shared.metrics.learner_event(&event, &shared.clock);
@@ -278,7 +283,8 @@ impl Links {
                     let ms = settings.backoff.as_millis();
                     info!("Repeatedly failed to follow server {leader}; retrying in {ms} ms");
                 }
-                let (status, core) = (self.shared.status.clone(), self.core.clone());
+                let status = self.shared.status.clone();
+                let core = self.core.clone();
                 let events = move |event| {
                     if let LeaderEvent::Connected(address) = &event {
                         let master = masters.iter().find(|(_, at)| at.contains(address));
@@ -407,7 +413,8 @@ fn open_election_port(
     topology: &Topology,
     failures: &FailureSink,
 ) -> std::io::Result<ElectionPort> {
-    let (core, failures) = (core.clone(), failures.clone());
+    let core = core.clone();
+    let failures = failures.clone();
     let events = move |event| {
         let input = match event {
             ElectionEvent::Notification { from, notification } => {

@@ -29,7 +29,9 @@ pub(super) fn spawn_oracle_poller(shared: &Arc<Shared>, core: &CoreHandle) -> io
     let Quorum::Majority { oracle: Some(path) } = &shared.config.ensemble.membership.quorum else {
         return Ok(());
     };
-    let (path, shared, core) = (path.clone(), shared.clone(), core.clone());
+    let path = path.clone();
+    let shared = shared.clone();
+    let core = core.clone();
     let work = move || listen(&shared, &core, &path);
     thread::Builder::new().name("oracle".to_owned()).spawn(work).map(drop)
 }

@@ -64,7 +64,7 @@ fn warn_of_own_certificate(config: &Config, stores: Arc<Stores>, dns: Dns) -> io
     let work = move || {
         for host in own.addresses.iter().map(|address| &address.host) {
             // With 0.0.0.0, only the others' lists have this server's host.
-            let address = dns.addresses(host).into_iter().find(|it| !it.is_unspecified());
+            let address = dns.addresses(host).into_iter().find(|address| !address.is_unspecified());
             let Some(address) = address else { continue };
             let refusal = |own| stores.check.check_server(own, host, address, &dns).err();
             let refusals: Option<Vec<_>> = stores.certificates.iter().map(refusal).collect();

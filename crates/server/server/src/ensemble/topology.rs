@@ -90,7 +90,8 @@ impl Topology {
         let former = ensemble.stored_list.iter().flat_map(config::StoredList::former_members);
         let former = former.map(|member| (member.id, member.clone())).collect();
         let hosts = Arc::new(MemberHosts::new(config.auth.sasl.canonical_host_names));
-        let (tls, sasl) = (quorum_tls(config, &hosts)?, quorum_sasl(config, &hosts)?);
+        let tls = quorum_tls(config, &hosts)?;
+        let sasl = quorum_sasl(config, &hosts)?;
         let is_binding = Arc::new(AtomicBool::new(true));
         let topology = Topology {
             me,

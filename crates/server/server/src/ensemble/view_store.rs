@@ -26,7 +26,8 @@ impl ViewStore {
     /// Brings both places in line with the view that a member starts with; it has none without
     /// `reconfigEnabled`. No failure is fatal here, since the next start finds the same view.
     pub(crate) fn open(config: &Config, view: Option<&View>) -> Option<Self> {
-        let (ensemble, data_dir) = (&config.ensemble, config.data_dir.clone());
+        let ensemble = &config.ensemble;
+        let data_dir = config.data_dir.clone();
         let path = StoredList::path(&data_dir);
         let Some(list) = ensemble.stored_list.clone() else {
             // It would be outdated when reconfiguration is enabled again.

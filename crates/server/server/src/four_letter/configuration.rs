@@ -8,7 +8,8 @@ use crate::control::ServerHandle;
 
 /// The answer of `conf` (`ZooKeeperServerConf`, `QuorumZooKeeperServer.dumpConf`).
 pub(super) fn text(server: &ServerHandle) -> String {
-    let (config, listeners) = (server.config(), &server.config().listeners);
+    let config = server.config();
+    let listeners = &server.config().listeners;
     let backlog = listeners.backlog.map_or(-1, i64::from);
     let server_id = config.ensemble.my_id.filter(|_| config.is_distributed()).map_or(0, |id| id.0);
     let mut out = format!(

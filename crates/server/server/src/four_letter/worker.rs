@@ -36,24 +36,24 @@ impl FourLetterThread {
                 word.name()
             );
         }
-        if let (Word::Srvr, Some(argument)) = (word, request.trace_mask)
+        if let (Word::Srvr, Some(argument)) = (word, request.argument)
             && let Some(figures) =
                 self.server.figures().answer(argument, self.server.clock().monotonic_ms())
         {
             return figures;
         }
         match word {
-            Word::Srvr if request.trace_mask == Some(i64::from_be_bytes(*net::Ports::ARGUMENT)) => {
+            Word::Srvr if request.argument == Some(i64::from_be_bytes(*net::Ports::ARGUMENT)) => {
                 self.server.ports_line()
             }
             Word::Ruok => "imok".to_owned(),
             Word::Gtmk => self.server.trace_mask().to_string(),
-            Word::Stmk => self.set_trace_mask(request.trace_mask),
+            Word::Stmk => self.set_trace_mask(request.argument),
             Word::Envi => self.environment(),
             Word::Isro if !self.server.status().is_serving() => "null".to_owned(),
             Word::Hash if !self.server.status().is_serving() => NOT_SERVING.to_owned(),
             _ if !self.server.status().is_serving() => format!("{NOT_SERVING}\n"),
-            Word::Srvr if request.trace_mask == Some(i64::from_be_bytes(*counters::ARGUMENT)) => {
+            Word::Srvr if request.argument == Some(i64::from_be_bytes(*counters::ARGUMENT)) => {
                 self.answer_serving(word, request.is_secure) + &Counters::read(&self.server).line()
             }
             _ => self.answer_serving(word, request.is_secure),
@@ -86,9 +86,10 @@ impl FourLetterThread {
     }
 
     fn version_line(&self) -> String {
-        let mode = match self.server.status().is_read_only() {
-            true => "READ-ONLY mode; serving only read-only clients\n",
-            false => "",
+        let mode = if self.server.status().is_read_only() {
+            "READ-ONLY mode; serving only read-only clients\n"
+        } else {
+            ""
         };
         format!("Zookeeper version: {}\n{mode}", self.server.version().full())
     }
@@ -104,7 +105,9 @@ impl FourLetterThread {
         let proposals = match mode {
             Mode::Leader => {
                 let sizes = &self.server.metrics().proposal_sizes;
-                let (last, min, max) = (sizes.last(), sizes.min(), sizes.max());
+                let last = sizes.last();
+                let min = sizes.min();
+                let max = sizes.max();
                 format!("Proposal sizes last/min/max: {last}/{min}/{max}\n")
             }
             _ => String::new(),

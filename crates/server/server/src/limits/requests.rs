@@ -125,7 +125,8 @@ impl<'a> RequestLimits<'a> {
             self.shared.stats.large_request_bytes.fetch_add(bytes as i64, Relaxed);
         }
         if is_large || bytes >= TRACKED_MIN_BYTES {
-            let (number, cost) = (in_flight.forwarded, cost(op, bytes));
+            let number = in_flight.forwarded;
+            let cost = cost(op, bytes);
             in_flight.tracked.push_back(Tracked { number, bytes, cost, is_large });
             in_flight.tracked_bytes += cost;
             in_flight.is_write_admitted = false;
@@ -142,7 +143,9 @@ impl<'a> RequestLimits<'a> {
         };
         in_flight.reads = in_flight.reads.saturating_sub(reads);
         let answered = in_flight.answered;
-        while let Some(request) = in_flight.tracked.pop_front_if(|it| it.number <= answered) {
+        while let Some(request) =
+            in_flight.tracked.pop_front_if(|request| request.number <= answered)
+        {
             in_flight.tracked_bytes -= request.cost;
             self.release(&request);
         }

@@ -62,7 +62,8 @@ impl MemoryUsage {
     }
 
     pub(crate) fn connections(&self) -> ConnectionMemory {
-        let (connections, unsent) = (self.connections.load(Relaxed), self.unsent.load(Relaxed));
+        let connections = self.connections.load(Relaxed);
+        let unsent = self.unsent.load(Relaxed);
         ConnectionMemory { connections, unsent }
     }
 

@@ -73,7 +73,8 @@ impl MemoryUsage {
         let mut holders = self.holders();
         let (own_max, total_max) = self.request_shares(holder);
         let divisor = if need == Need::Optional { 2 } else { 1 };
-        let (own, total) = (holders.get(holder).copied().unwrap_or(0), self.total_of(holder));
+        let own = holders.get(holder).copied().unwrap_or(0);
+        let total = self.total_of(holder);
         let available = usize::min(
             (own_max / divisor).saturating_sub(own),
             (total_max / divisor).saturating_sub(total.load(Relaxed)),

@@ -69,9 +69,10 @@ impl fmt::Display for Entry<'_> {
             write!(f, "{separator}{name}=")?;
             // Escape control characters, so that a client cannot forge lines.
             for symbol in value.chars() {
-                match symbol.is_control() {
-                    true => write!(f, "{}", symbol.escape_default())?,
-                    false => write!(f, "{symbol}")?,
+                if symbol.is_control() {
+                    write!(f, "{}", symbol.escape_default())?
+                } else {
+                    write!(f, "{symbol}")?
                 }
             }
         }

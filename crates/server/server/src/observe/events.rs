@@ -22,7 +22,8 @@ const MASS_EXPIRY_MIN: u64 = 10;
 /// Records an event, and logs it. As a macro, it leaves the log line its source.
 macro_rules! log_event {
     ($events:expr, $kind:ident, $level:ident, $($message:tt)+) => {{
-        let (level, message) = (admin_types::events::Level::$level, format!($($message)+));
+        let level = admin_types::events::Level::$level;
+        let message = format!($($message)+);
         match level {
             admin_types::events::Level::Info => tracing::info!("{message}"),
             admin_types::events::Level::Warning => tracing::warn!("{message}"),
@@ -82,10 +83,12 @@ impl Events {
 
     /// The oldest first.
     pub(crate) fn list(&self, server: i64) -> Vec<Event> {
-        let (state, start_ms) = (self.lock(), self.clock.wall_start_ms());
+        let state = self.lock();
+        let start_ms = self.clock.wall_start_ms();
         let by_type = state.entries.iter().zip(EventType::NAMES);
-        let mut all =
-            Vec::from_iter(by_type.flat_map(|(all, kind)| all.iter().map(move |it| (it, kind))));
+        let mut all = Vec::from_iter(
+            by_type.flat_map(|(all, kind)| all.iter().map(move |entry| (entry, kind))),
+        );
         all.sort_unstable_by_key(|(entry, _)| (entry.at_ms, entry.number));
         let event = |(entry, kind): (&Entry, &str)| Event {
             time: start_ms + entry.at_ms,
@@ -168,7 +171,7 @@ mod tests {
         (0..100).for_each(|n| events.lock().session_expired(n * 10_000));
         assert_eq!(events.list(1), []);
         (0..25).for_each(|_| events.lock().session_expired(2_000_000));
-        let messages = Vec::from_iter(events.list(1).into_iter().map(|it| it.message));
+        let messages = Vec::from_iter(events.list(1).into_iter().map(|event| event.message));
         assert_eq!(messages, ["25 sessions expired within a minute"]);
     }
 }

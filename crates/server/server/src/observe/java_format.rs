@@ -21,7 +21,8 @@ pub(crate) fn average(total: i64, count: i64) -> f64 {
     if count <= 0 {
         return 0.0;
     }
-    let (total, count) = (i128::from(total) * 10_000, i128::from(count));
+    let total = i128::from(total) * 10_000;
+    let count = i128::from(count);
     let rounded = (2 * total.abs() + count) / (2 * count) * total.signum();
     rounded as f64 / 10_000.0
 }

@@ -136,9 +136,10 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
              as on the others, and restart it"
         ),
         Notice::ConnectionsKept { count, is_transfer } => {
-            let counter = match is_transfer {
-                true => Counter::ConnectionsKeptTransfer,
-                false => Counter::ConnectionsKeptElection,
+            let counter = if is_transfer {
+                Counter::ConnectionsKeptTransfer
+            } else {
+                Counter::ConnectionsKeptElection
             };
             metrics.count(counter, *count as i64);
             info!("Kept {count} client connections through the change of leader");
@@ -311,11 +312,12 @@ fn waiting_text(
              that, run `oxkeeper member recover`"
         }
     };
-    match absent.is_empty() {
-        true => format!("No leader can be elected: {reasons}. {next_step}"),
-        false => format!(
+    if absent.is_empty() {
+        format!("No leader can be elected: {reasons}. {next_step}")
+    } else {
+        format!(
             "Waiting for {}, which may have writes that the others lack: {reasons}. {next_step}",
             list(absent)
-        ),
+        )
     }
 }

@@ -87,7 +87,7 @@ impl SlowRequests {
     pub(crate) fn add(&self, took_us: i64, now_us: i64, describe: impl Fn() -> Ended) {
         let mut state = self.lock();
         let kept = state.minute(now_us);
-        let at = kept.partition_point(|it| it.times.total_us() >= took_us);
+        let at = kept.partition_point(|request| request.times.total_us() >= took_us);
         if at < KEPT_PER_MINUTE {
             kept.truncate(KEPT_PER_MINUTE - 1);
             kept.insert(at, describe());
@@ -106,11 +106,13 @@ impl SlowRequests {
     }
 
     pub(crate) fn report(&self, server: i64, rows: usize, clock: &Clock) -> SlowReport {
-        let (mut state, start_ms) = (self.lock(), clock.wall_start_ms());
+        let mut state = self.lock();
+        let start_ms = clock.wall_start_ms();
         state.minute(clock.monotonic_us());
         let mut all = Vec::from_iter(state.minutes.iter().flat_map(|(_, kept)| kept));
-        all.sort_by_key(|it| -it.times.total_us());
-        let requests = all.iter().take(rows).map(|it| it.to_report(server, start_ms)).collect();
+        all.sort_by_key(|request| -request.times.total_us());
+        let requests =
+            all.iter().take(rows).map(|request| request.to_report(server, start_ms)).collect();
         SlowReport { threshold_ms: self.kept_from_ms.load(Relaxed), requests }
     }
 
@@ -182,7 +184,7 @@ mod tests {
     fn the_slowest_of_each_recent_minute_are_kept() {
         let slow = SlowRequests::new(Some(-1));
         for (minute, number) in
-            (0..30).flat_map(|minute| (0..100).map(move |it| (minute, it * 37 % 100)))
+            (0..30).flat_map(|minute| (0..100).map(move |number| (minute, number * 37 % 100)))
         {
             let mut times = StageTimes::new(0);
             times.pass(Stage::Queue, ((30 - minute) * 1000 + number) * 1000);

@@ -1,5 +1,6 @@
+use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use proto::Zxid;
@@ -21,7 +22,7 @@ struct State {
     begun: u64,
     ended: u64,
     last: Option<SnapshotFile>,
-    failure: Option<String>,
+    failure: Option<SnapshotError>,
 }
 
 /// A snapshot on the disk.
@@ -33,13 +34,26 @@ pub struct SnapshotFile {
     pub at_ms: i64,
 }
 
+/// Why no snapshot was written. All who wait for it get a clone.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum SnapshotError {
+    #[error("the server is being stopped")]
+    Stopping,
+    #[error("the server is read-only until it has a leader again")]
+    ReadOnly,
+    #[error(transparent)]
+    Thread(Arc<io::Error>),
+    #[error(transparent)]
+    Storage(Arc<storage::Error>),
+}
+
 impl SnapshotStatus {
     pub(crate) fn begin(&self) {
         self.lock().begun += 1;
     }
 
     /// Records the result; `Ok(None)` means cancelled.
-    pub(crate) fn end(&self, result: Result<Option<SnapshotFile>, String>) {
+    pub(crate) fn end(&self, result: Result<Option<SnapshotFile>, SnapshotError>) {
         let mut state = self.lock();
         state.ended += 1;
         match result {
@@ -47,7 +61,7 @@ impl SnapshotStatus {
                 state.last = Some(written);
                 state.failure = None;
             }
-            Ok(None) => state.failure = Some("the server is being stopped".to_owned()),
+            Ok(None) => state.failure = Some(SnapshotError::Stopping),
             Err(error) => state.failure = Some(error),
         }
         drop(state);
@@ -87,13 +101,13 @@ impl SnapshotStatus {
         &self,
         ask: impl FnOnce(),
         is_serving: impl Fn() -> bool,
-    ) -> Result<SnapshotFile, String> {
+    ) -> Result<SnapshotFile, SnapshotError> {
         let wanted = self.lock().begun + 1;
         ask();
         let mut state = self.lock();
         while state.ended < wanted {
             if !is_serving() {
-                return Err("the server is being stopped".to_owned());
+                return Err(SnapshotError::Stopping);
             }
             state = self
                 .changed
@@ -101,9 +115,9 @@ impl SnapshotStatus {
                 .unwrap_or_else(PoisonError::into_inner)
                 .0;
         }
-        match (&state.failure, &state.last) {
-            (None, Some(written)) => Ok(written.clone()),
-            (failure, _) => Err(failure.clone().unwrap_or_default()),
+        match &state.failure {
+            Some(failure) => Err(failure.clone()),
+            None => Ok(state.last.clone().expect("a snapshot ends with a file or a failure")),
         }
     }
 

@@ -124,8 +124,14 @@ pub(crate) struct Core {
     messages: Vec<CoreMessage>,
     outputs: Outputs,
     evicted_ms: i64,
-    /// The users and roles that the I/O threads were told of, and their generation.
-    users: (Arc<rbac::Table>, u64),
+    users: AnnouncedUsers,
+}
+
+/// The users and roles that the I/O threads were last told of.
+#[derive(Default)]
+struct AnnouncedUsers {
+    table: Arc<rbac::Table>,
+    generation: u64,
 }
 
 impl Core {
@@ -137,7 +143,7 @@ impl Core {
             messages: Vec::new(),
             outputs,
             evicted_ms: 0,
-            users: Default::default(),
+            users: AnnouncedUsers::default(),
         }
     }
 
@@ -229,12 +235,12 @@ impl Core {
 }
 
 /// Tells the log and the I/O threads if the table of users and roles is no longer the `known` one.
-fn announce_users(known: &mut (Arc<rbac::Table>, u64), shared: &Shared, outputs: &Outputs) {
+fn announce_users(known: &mut AnnouncedUsers, shared: &Shared, outputs: &Outputs) {
     let generation = shared.rules.access.generation();
-    if generation != known.1 {
+    if generation != known.generation {
         let table = shared.rules.access.table();
-        report::log_change(&known.0, &table);
-        *known = (table, generation);
+        report::log_change(&known.table, &table);
+        *known = AnnouncedUsers { table, generation };
         outputs.clients.users_changed();
     }
 }

@@ -13,6 +13,11 @@ pub(crate) struct DurableZxid {
     advanced: Condvar,
 }
 
+/// The log has not become durable up to this zxid in time.
+#[derive(Debug, thiserror::Error)]
+#[error("timed out waiting for this server's transaction log to reach {0}")]
+pub(crate) struct LogTimeout(Zxid);
+
 impl DurableZxid {
     /// Sets the durable zxid, which decreases after a truncation.
     pub(crate) fn set(&self, upto: Zxid) {
@@ -21,14 +26,13 @@ impl DurableZxid {
     }
 
     /// Waits until `zxid` is durable. It is already queued, so this is slow only on a full disk.
-    pub(crate) fn wait_for(&self, zxid: Zxid) -> Result<(), String> {
+    pub(crate) fn wait_for(&self, zxid: Zxid) -> Result<(), LogTimeout> {
         let upto = self.upto.lock().unwrap_or_else(PoisonError::into_inner);
         let waited = self.advanced.wait_timeout_while(upto, TIMEOUT, |upto| *upto < zxid);
-        match waited.unwrap_or_else(PoisonError::into_inner).1.timed_out() {
-            true => {
-                Err(format!("timed out waiting for this server's transaction log to reach {zxid}"))
-            }
-            false => Ok(()),
+        if waited.unwrap_or_else(PoisonError::into_inner).1.timed_out() {
+            Err(LogTimeout(zxid))
+        } else {
+            Ok(())
         }
     }
 }

@@ -14,15 +14,17 @@ const DIGITS: usize = 16;
 static CREATING: Mutex<()> = Mutex::new(());
 
 pub(crate) fn get_or_create(snap_dir: &Path) -> io::Result<String> {
-    let (_alone, path) =
-        (CREATING.lock().unwrap_or_else(PoisonError::into_inner), snap_dir.join(FILE));
+    let _alone = CREATING.lock().unwrap_or_else(PoisonError::into_inner);
+    let path = snap_dir.join(FILE);
     match fs::read(&path) {
         Ok(id) if id.len() == DIGITS => return Ok(String::from_utf8_lossy(&id).into_owned()),
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    let id =
-        format!("{:0DIGITS$x}", getrandom::u64().map_err(|it| io::Error::other(it.to_string()))?);
+    let id = format!(
+        "{:0DIGITS$x}",
+        getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?
+    );
     let mut file = fs::File::create(&path)?;
     file.write_all(id.as_bytes())?;
     file.sync_all()?;

@@ -294,7 +294,8 @@ impl LogThread {
 
     /// Records the beginning or the end of a repair.
     fn note_repair(&mut self) {
-        let (events, damage) = (&self.shared.events, self.disk.damage());
+        let events = &self.shared.events;
+        let damage = self.disk.damage();
         let was_damaged = std::mem::replace(&mut self.is_damaged, damage.is_some());
         if let Some(damage) = damage.filter(|_| !was_damaged) {
             events.record(EventType::Repair, Level::Error, format_args!("Damaged data: {damage}"));

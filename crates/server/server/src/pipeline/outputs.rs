@@ -38,8 +38,15 @@ impl Outputs {
         clients: Arc<dyn ClientSink>,
         quorum: Option<Arc<dyn QuorumSink>>,
     ) -> Self {
-        let (to_learners, to_leader, to_wake) = Default::default();
-        Outputs { log, snapshots, clients, quorum, to_learners, to_leader, to_wake }
+        Outputs {
+            log,
+            snapshots,
+            clients,
+            quorum,
+            to_learners: Vec::new(),
+            to_leader: Vec::new(),
+            to_wake: Vec::new(),
+        }
     }
 
     /// Queues all of the peer's output. Wake-ups and socket writes wait for [`Outputs::flush`], except

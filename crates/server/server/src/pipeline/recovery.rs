@@ -52,7 +52,8 @@ pub(crate) fn free_tree(shared: &Shared) {
 /// Installs a tree that was loaded in `took`. Returns the state that the peer needs.
 pub(crate) fn share(shared: &Shared, loaded: Loaded, took: Duration) -> Restored {
     let Loaded { mut tree, restored, recovered } = loaded;
-    let (took_ms, txns) = (took.as_millis() as i64, recovered.txns_replayed);
+    let took_ms = took.as_millis() as i64;
+    let txns = recovered.txns_replayed;
     info!(
         "loaded {} nodes and {} sessions up to {} in {took_ms} ms, {txns} transactions of them from \
          logs",

@@ -1,5 +1,5 @@
-use std::io::Read;
-use std::path::Path;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -33,14 +33,25 @@ pub enum RestoreError {
          the super user"
     )]
     NeedsAdministrator { path: &'static str },
-    #[error("{0}")]
-    Failed(String),
-}
-
-impl From<String> for RestoreError {
-    fn from(reason: String) -> Self {
-        RestoreError::Failed(reason)
-    }
+    #[error("the server is being stopped")]
+    Stopping,
+    #[error("timed out waiting for outstanding requests; nothing was changed")]
+    Busy,
+    #[error(
+        "the uploaded snapshot does not record its last zxid: it was taken with \
+         serializeLastProcessedZxid.enabled=false"
+    )]
+    NoLastZxid,
+    #[error("{}: {error}", .dir.display())]
+    HistoryId { dir: PathBuf, error: io::Error },
+    #[error(transparent)]
+    Storage(#[from] storage::Error),
+    #[error(transparent)]
+    Tree(#[from] tree::LoadError),
+    #[error(transparent)]
+    Random(#[from] getrandom::Error),
+    #[error(transparent)]
+    Thread(io::Error),
 }
 
 /// The decoded content of an uploaded snapshot.
@@ -75,12 +86,13 @@ impl Restore<'_> {
     ) -> Result<Zxid, RestoreError> {
         let started = Instant::now();
         let shared = self.shared;
-        let seed = getrandom::u64().map_err(|error| error.to_string())?;
+        let seed = getrandom::u64()?;
         let uploaded = read(shared, stream, seed)?;
         if !self.is_administrator {
             check_same_administration(&shared.tree(), &uploaded.tree)?;
         }
-        let (zxid, nodes) = (uploaded.zxid, uploaded.tree.node_count());
+        let zxid = uploaded.zxid;
+        let nodes = uploaded.tree.node_count();
         shared.status.set_state(State::Starting);
         disconnect_clients();
         let replaced = self.replace_when_idle(uploaded, seed);
@@ -93,11 +105,11 @@ impl Restore<'_> {
     }
 
     /// Returns the zxid of the change.
-    fn replace_when_idle(&self, mut uploaded: Uploaded, seed: u64) -> Result<Zxid, String> {
+    fn replace_when_idle(&self, mut uploaded: Uploaded, seed: u64) -> Result<Zxid, RestoreError> {
         let end = Instant::now() + DRAIN_TIMEOUT;
         while Instant::now() < end {
             if self.shared.status.is_stopping() {
-                return Err("the server is being stopped".to_owned());
+                return Err(RestoreError::Stopping);
             }
             let replaced = self.core.try_with_peer(|peer| {
                 let is_idle = peer.outstanding() == 0 && !self.shared.snapshots.is_running();
@@ -108,16 +120,22 @@ impl Restore<'_> {
                 None => thread::sleep(POLL_INTERVAL),
             }
         }
-        Err("timed out waiting for outstanding requests; nothing was changed".to_owned())
+        Err(RestoreError::Busy)
     }
 
-    fn replace(&self, peer: &mut Peer, uploaded: &mut Uploaded, seed: u64) -> Result<Zxid, String> {
+    fn replace(
+        &self,
+        peer: &mut Peer,
+        uploaded: &mut Uploaded,
+        seed: u64,
+    ) -> Result<Zxid, RestoreError> {
         let shared = self.shared;
         let zxid = peer.last_proposed().next();
         let dir = self.snap_dir;
-        history_id::remove(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
+        history_id::remove(dir)
+            .map_err(|error| RestoreError::HistoryId { dir: dir.to_owned(), error })?;
         uploaded.tree.set_last_processed(zxid);
-        let written = write(shared, self.snap_dir, uploaded).map_err(|error| error.to_string())?;
+        let written = write(shared, self.snap_dir, uploaded)?;
         shared.snapshots.begin();
         shared.snapshots.end(Ok(Some(written)));
         let sessions = std::mem::take(&mut uploaded.sessions);
@@ -146,22 +164,22 @@ fn check_same_administration(served: &DataTree, uploaded: &DataTree) -> Result<(
     Ok(())
 }
 
-fn read(shared: &Shared, stream: Box<dyn Read + Send>, seed: u64) -> Result<Uploaded, String> {
-    let text = |error: storage::Error| error.to_string();
+fn read(
+    shared: &Shared,
+    stream: Box<dyn Read + Send>,
+    seed: u64,
+) -> Result<Uploaded, RestoreError> {
     let name = Path::new("the uploaded snapshot");
-    let mut reader = SnapshotReader::from_stream(stream, name, shared.limits).map_err(text)?;
+    let mut reader = SnapshotReader::from_stream(stream, name, shared.limits)?;
     let mut loader = Loader::new(settings::tree(&shared.config, seed), reader.acls());
     let sessions = reader.sessions().to_vec();
-    while let Some(node) = reader.next_node().map_err(text)? {
+    while let Some(node) = reader.next_node()? {
         let path = if node.path == "/" { "" } else { &*node.path };
-        loader.node(path, node.data, node.acl_key, node.stat).map_err(|error| error.to_string())?;
+        loader.node(path, node.data, node.acl_key, node.stat)?;
     }
-    let tail = reader.finish().map_err(text)?;
-    let zxid = tail.last_zxid.ok_or(
-        "the uploaded snapshot does not record its last zxid: it was taken with \
-         serializeLastProcessedZxid.enabled=false",
-    )?;
-    let tree = loader.finish(zxid, None).map_err(|error| error.to_string())?;
+    let tail = reader.finish()?;
+    let zxid = tail.last_zxid.ok_or(RestoreError::NoLastZxid)?;
+    let tree = loader.finish(zxid, None)?;
     Ok(Uploaded { tree, sessions, zxid })
 }
 

@@ -11,7 +11,7 @@ use tree::EndedSnapshot;
 
 use crate::observe::events::log_event;
 use crate::observe::metrics::{Basic, Counter};
-use crate::observe::snapshot_status::SnapshotFile;
+use crate::observe::snapshot_status::{SnapshotError, SnapshotFile};
 use crate::shared::Shared;
 
 /// Nodes copied per acquisition of the tree lock; short compared with a batch of commits.
@@ -54,7 +54,7 @@ impl SnapshotThread {
             Ok(handle) => self.running = Some(handle),
             Err(error) => {
                 error!("Cannot start a thread to write a snapshot: {error}");
-                self.shared.snapshots.end(Err(error.to_string()));
+                self.shared.snapshots.end(Err(SnapshotError::Thread(Arc::new(error))));
                 (self.to_core)(Input::SnapshotEnded);
             }
         }
@@ -119,7 +119,7 @@ impl Job {
                 }
             }
         }
-        self.shared.snapshots.end(result.map_err(|error| error.to_string()));
+        self.shared.snapshots.end(result.map_err(|error| SnapshotError::Storage(Arc::new(error))));
         self.shared.disk.wake();
         (self.to_core)(Input::SnapshotEnded);
     }

@@ -130,7 +130,8 @@ struct Reading {
 
 impl Reading {
     fn new(pieces: SyncSender<Piece>, verdict: Receiver<Verdict>) -> Self {
-        let (skipped, txns) = (Vec::new(), Vec::new());
+        let skipped = Vec::new();
+        let txns = Vec::new();
         Reading { pieces, verdict, nodes: Nodes::default(), skipped, txns, bytes: 0 }
     }
 
@@ -182,7 +183,8 @@ impl RecoverySink for Reading {
         sessions: &[(SessionId, i32)],
         acls: &[(i64, AclList)],
     ) -> Verdict {
-        let (sessions, acls) = (sessions.to_vec(), acls.to_vec());
+        let sessions = sessions.to_vec();
+        let acls = acls.to_vec();
         self.send_alone(Piece::Snapshot { zxid, sessions, acls });
         Ok(())
     }
@@ -316,7 +318,8 @@ mod tests {
 
     #[test]
     fn another_thread_gets_what_a_direct_feed_gives() {
-        let (mut direct, mut fed) = (Sink::default(), Sink::default());
+        let mut direct = Sink::default();
+        let mut fed = Sink::default();
         read(&mut direct).unwrap();
         let mut verdict = Err(String::new());
         feed(&mut fed, &mut |sink| verdict = read(sink));

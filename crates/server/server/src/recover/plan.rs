@@ -82,7 +82,8 @@ pub(super) fn choose(
     used: Epoch,
 ) -> Result<Option<Plan>, Refusal> {
     let old = Configuration::new(ensemble.membership.clone())?;
-    let this = survivors.iter().find(|it| it.id == me).ok_or(Refusal::UnknownHistory(me))?;
+    let this =
+        survivors.iter().find(|survivor| survivor.id == me).ok_or(Refusal::UnknownHistory(me))?;
     let own = known_status(this)?;
     if let Some(plan) = survivors.iter().find_map(|other| join(&ensemble.membership, own, other)) {
         return match plan.source {
@@ -103,7 +104,8 @@ pub(super) fn choose(
         let is_newer = (theirs.history_end > own.history_end || own.history_end.zxid == Zxid::ZERO)
             && ![Zxid::ZERO, own.history_end.zxid].contains(&theirs.history_end.zxid);
         // The files of a server that an earlier recovery has stopped are whole.
-        let are_both_stopped = [this, other].iter().all(|it| it.awaited_recovery().is_some());
+        let are_both_stopped =
+            [this, other].iter().all(|survivor| survivor.awaited_recovery().is_some());
         let is_comparable = theirs.integrity.has_usable_history() || are_both_stopped;
         if is_newer && is_comparable && !this.disputes(other) {
             return Err(Refusal::Behind(other.id));
@@ -119,7 +121,7 @@ pub(super) fn choose(
     let floor = clock::next_epoch(SystemTime::now(), index, old.list().members.len());
     let recovery = recovery.not_before(floor);
     let mut list = ensemble.membership.clone();
-    let survives = |id| survivors.iter().any(|it| it.id == id);
+    let survives = |id| survivors.iter().any(|survivor| survivor.id == id);
     if !old.verifier().is_quorum(survives) || old.verifier().weight(me) == 0 {
         list.members.retain(|id, _| survives(*id));
         list.members.values_mut().for_each(|member| member.role = Role::Participant);
@@ -155,14 +157,16 @@ fn join(own_list: &Membership, own: &Status, other: &Survivor) -> Option<Plan> {
 /// Whether the ensemble may work without an operator. In a dispute that takes a quorum of witnesses
 /// with the same tree.
 fn quorum_answers(verifier: &Verifier, survivors: &[Survivor]) -> bool {
-    let voters = || survivors.iter().filter(|it| verifier.is_voter(it.id));
+    let voters = || survivors.iter().filter(|survivor| verifier.is_voter(survivor.id));
     let is_disputed = voters().any(|one| voters().any(|other| one.disputes(other)));
     // That leader's quorum may be unreachable only from here.
-    if !is_disputed && survivors.iter().any(|it| it.has_leader) {
+    if !is_disputed && survivors.iter().any(|survivor| survivor.has_leader) {
         return true;
     }
-    let witnesses = || voters().filter(|it| !is_disputed || !it.is_copy());
+    let witnesses = || voters().filter(|voter| !is_disputed || !voter.is_copy());
     witnesses().any(|one| {
-        verifier.is_quorum(|id| witnesses().any(|it| it.id == id && it.may_agree_with(one)))
+        verifier.is_quorum(|id| {
+            witnesses().any(|witness| witness.id == id && witness.may_agree_with(one))
+        })
     })
 }

@@ -33,7 +33,7 @@ impl Survivor {
             }
             threads
                 .into_iter()
-                .filter_map(|it| it.join().expect("a query does not panic"))
+                .filter_map(|thread| thread.join().expect("a query does not panic"))
                 .collect()
         })
     }

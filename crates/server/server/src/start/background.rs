@@ -51,8 +51,10 @@ pub(super) fn spawn_path_report(
 ) -> Result<(), StartError> {
     let Some(settings) = &shared.config.path_stats else { return Ok(()) };
     let minutes = |count: u64| Duration::from_secs(count.saturating_mul(60));
-    let (delay, interval) = (minutes(settings.first_report_min), minutes(settings.report_min));
-    let (shared, clients) = (shared.clone(), clients.clone());
+    let delay = minutes(settings.first_report_min);
+    let interval = minutes(settings.report_min);
+    let shared = shared.clone();
+    let clients = clients.clone();
     let report = move || {
         let Some(stats) = &clients.path_stats else { return };
         thread::sleep(delay);
@@ -65,7 +67,8 @@ pub(super) fn spawn_load_reports(
     shared: &Arc<Shared>,
     clients: &Arc<Clients>,
 ) -> Result<(), StartError> {
-    let (shared, clients) = (shared.clone(), clients.clone());
+    let shared = shared.clone();
+    let clients = clients.clone();
     spawn("load reports", move || serve_load_reports(&shared, &clients)).map(drop)
 }
 
@@ -73,7 +76,8 @@ pub(super) fn spawn_password_checks(
     shared: &Arc<Shared>,
     clients: &Arc<Clients>,
 ) -> Result<(), StartError> {
-    let (shared, clients) = (shared.clone(), clients.clone());
+    let shared = shared.clone();
+    let clients = clients.clone();
     let checked = move || clients.broadcast(|| IoMessage::PasswordChecked);
     spawn("passwords", move || shared.password_checks.run(&shared.status, checked)).map(drop)
 }
@@ -84,7 +88,8 @@ pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Resul
     if !shared.config.listeners.reload_cert_files {
         return Ok(());
     }
-    let (status, clients) = (shared.status.clone(), clients.clone());
+    let status = shared.status.clone();
+    let clients = clients.clone();
     spawn("key watch", move || clients.tls.iter().for_each(|tls| tls.watch(&status))).map(drop)
 }
 
@@ -92,8 +97,10 @@ pub(super) fn spawn_user_reload(shared: &Shared, clients: &Arc<Clients>) -> Resu
     if clients.sasl.as_ref().is_none_or(|sasl| sasl.users.is_none()) {
         return Ok(());
     }
-    let (status, clients) = (shared.status.clone(), clients.clone());
-    let refresh = move || clients.sasl.iter().flat_map(|it| &it.users).for_each(|it| it.refresh());
+    let status = shared.status.clone();
+    let clients = clients.clone();
+    let refresh =
+        move || clients.sasl.iter().flat_map(|sasl| &sasl.users).for_each(|users| users.refresh());
     spawn("JAAS watch", move || status.repeat_until_stopped(tls::reload::CHECK_INTERVAL, refresh))
         .map(drop)
 }
@@ -107,7 +114,8 @@ pub(super) fn spawn_watch_replay(
         return Ok(());
     }
     for run in [watch_replay::run_from_memory, watch_replay::run_from_files] {
-        let (shared, clients) = (shared.clone(), clients.clone());
+        let shared = shared.clone();
+        let clients = clients.clone();
         spawn("watch replay", guarded("watch replay", failures, move || run(&shared, &clients)))?;
     }
     Ok(())

@@ -89,7 +89,8 @@ impl Server {
         let lock = background::lock_and_make_room(&config, &dirs, &vfs)?;
         let tls = ClientTls::new(&config)?;
         let ports = ClientPorts::open(&config)?.ok_or(StartError::NoClientPort)?;
-        let (address, secure_address) = (ports.plain(), ports.secure());
+        let address = ports.plain();
+        let secure_address = ports.secure();
         let seed = random_seed()?;
         let shared = Arc::new(Shared::new(config, clock, rules, seed));
         shared.events.record(
@@ -97,13 +98,16 @@ impl Server {
             Level::Info,
             format_args!("Started version {}; earlier events are not kept", version.full()),
         );
-        let port = |address: Option<SocketAddr>| address.map_or(-1, |it| i32::from(it.port()));
+        let port =
+            |address: Option<SocketAddr>| address.map_or(-1, |address| i32::from(address.port()));
         let polls = polls(&shared.config).map_err(poll_error)?;
         let clients = Clients::new(&shared, &polls, port(address), tls, sasl, seed);
-        let (clients, core) = (Arc::new(clients.map_err(poll_error)?), CoreHandle::default());
+        let clients = Arc::new(clients.map_err(poll_error)?);
+        let core = CoreHandle::default();
 
         // From here on four-letter words are answered, and clients are told to retry.
-        let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
+        let snap_dir = dirs.snap_dir();
+        let log_dir = dirs.log_dir();
         let info =
             ServerInfo { version, snap_dir, log_dir, secure_client_port: port(secure_address) };
         let handle =
@@ -239,8 +243,11 @@ fn spawn_io(
     // The first thread accepts for all.
     let mut listeners = ports.into_listeners();
     let spawn_one = |(number, poll)| {
-        let (shared, clients, core) = (shared.clone(), clients.clone(), core.clone());
-        let (listeners, on_error) = (std::mem::take(&mut listeners), failures.clone());
+        let shared = shared.clone();
+        let clients = clients.clone();
+        let core = core.clone();
+        let listeners = std::mem::take(&mut listeners);
+        let on_error = failures.clone();
         let body = move || {
             let thread = IoThread::new(number, &shared, &clients, &core, poll, listeners);
             if let Err(error) = thread.and_then(IoThread::run) {

@@ -95,7 +95,8 @@ impl PipelineBuilder {
         let io_threads = self.clients.io_threads();
         let settings = settings::peer(&shared.config, io_threads, shared.limits, self.seed);
         let settings = peer::Settings { server: topology.me, ..settings };
-        let (rules, session) = (shared.rules.clone(), recovery::first_session(topology.me));
+        let rules = shared.rules.clone();
+        let session = recovery::first_session(topology.me);
         let peer =
             Peer::in_ensemble(settings, ensemble, rules, restored, session, shared.clock.now());
         let log = Arc::new(Mailbox::default());
@@ -108,7 +109,8 @@ impl PipelineBuilder {
         info!("LOOKING for a leader");
         shared.status.set_state(State::Electing);
         shared.metrics.looking(&shared.clock);
-        let (clients, failures) = (self.clients.clone(), self.failures.clone());
+        let clients = self.clients.clone();
+        let failures = self.failures.clone();
         let links = Links::start(shared.clone(), clients, topology, history, failures)
             .map_err(|source| StartError::System { what: "the election port", source })?;
         let write_view =
@@ -141,7 +143,8 @@ impl PipelineBuilder {
         let core_thread = spawn("core", guarded("core", failures, move || owner.run_thread()))?;
         let spawn_links = |links: Arc<Links>| {
             let runner = links.clone();
-            spawn("links", guarded("links", failures, move || runner.run())).map(|it| (links, it))
+            spawn("links", guarded("links", failures, move || runner.run()))
+                .map(|thread| (links, thread))
         };
         let links = links.map(spawn_links).transpose()?;
         Ok(Pipeline { core: core.clone(), core_thread, log_thread, links })

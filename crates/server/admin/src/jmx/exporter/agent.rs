@@ -58,10 +58,10 @@ impl Agent {
         });
         let has_new_client = || {
             let package = b"io/prometheus/metrics/";
-            let fits =
-                fs::metadata(&self.jar).is_ok_and(|it| it.is_file() && it.len() < JAR_MAX_BYTES);
+            let fits = fs::metadata(&self.jar)
+                .is_ok_and(|file| file.is_file() && file.len() < JAR_MAX_BYTES);
             fits && fs::read(&self.jar)
-                .is_ok_and(|jar| jar.windows(package.len()).any(|it| it == package))
+                .is_ok_and(|jar| jar.windows(package.len()).any(|window| window == package))
         };
         match version {
             Some((0, _)) => Naming::Version0,

@@ -59,7 +59,7 @@ impl<'a> Page<'a> {
             bean.properties.iter().map(|(key, value)| format!("{key}={value}")).collect();
         let name = format!("{}<{}><>", bean.domain, pairs.join(", "));
         for (attribute, value) in
-            bean.attributes.iter().filter(|it| !rules.excludes_attribute(bean, it.0))
+            bean.attributes.iter().filter(|attribute| !rules.excludes_attribute(bean, attribute.0))
         {
             let shown = value.text();
             for (at, rule) in rules.list.iter().enumerate() {
@@ -76,13 +76,16 @@ impl<'a> Page<'a> {
                     if rule.is_cached { "<cache>" } else { &shown }
                 );
                 // Much faster than a search for groups that finds none.
-                let is_match = rule.pattern.as_ref().map_or(Ok(true), |it| it.is_match(&text));
+                let is_match =
+                    rule.pattern.as_ref().map_or(Ok(true), |pattern| pattern.is_match(&text));
                 self.failed_rules.extend(is_match.is_err().then_some(at));
                 if !is_match.unwrap_or(false) {
                     continue;
                 }
-                let groups =
-                    rule.pattern.as_ref().and_then(|it| it.captures(text.as_str()).ok()?);
+                let groups = rule
+                    .pattern
+                    .as_ref()
+                    .and_then(|pattern| pattern.captures(text.as_str()).ok()?);
                 let source = text.rsplit_once(':').map_or("", |(source, _)| source);
                 self.record(rule, groups.as_ref(), bean, (&attribute, value), source);
                 break;
@@ -197,7 +200,8 @@ fn safe(name: &str, is_lowercase: bool) -> String {
 
 /// A run of capitals begins a word: `SourceIP` becomes `source_ip`.
 fn snake_case(name: &str) -> String {
-    let (mut out, mut follows_capital) = (String::new(), true);
+    let mut out = String::new();
+    let mut follows_capital = true;
     for c in name.chars() {
         out.extend((c.is_ascii_uppercase() && !follows_capital).then_some('_'));
         out.push(c.to_ascii_lowercase());

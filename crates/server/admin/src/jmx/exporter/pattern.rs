@@ -9,7 +9,9 @@ pub(crate) fn compile(pattern: &str) -> Result<Regex, String> {
 
 /// Rewrites what means something else here than in Java.
 fn translate(pattern: &str) -> String {
-    let (mut out, mut rest, mut is_in_class) = (String::new(), pattern, false);
+    let mut out = String::new();
+    let mut rest = pattern;
+    let mut is_in_class = false;
     while let Some(c) = rest.chars().next() {
         rest = &rest[c.len_utf8()..];
         let Some(escaped) = rest.chars().next().filter(|_| c == '\\') else {
@@ -45,7 +47,8 @@ fn translate(pattern: &str) -> String {
 /// `$1`, `${name}` and backslashes, as in `Matcher.replaceAll`.
 pub(crate) fn expand(template: &str, groups: Option<&Captures<'_, str>>) -> String {
     let Some(groups) = groups else { return template.to_owned() };
-    let (mut out, mut chars) = (String::new(), template.chars().peekable());
+    let mut out = String::new();
+    let mut chars = template.chars().peekable();
     while let Some(c) = chars.next() {
         match c {
             '\\' => out.extend(chars.next()),

@@ -77,7 +77,9 @@ impl Rules {
             return Err("it must be a map with keys such as rules".to_owned());
         }
         let server = get(file, "httpServer");
-        if ["authentication", "ssl"].iter().any(|key| server.and_then(|it| get(it, key)).is_some())
+        if ["authentication", "ssl"]
+            .iter()
+            .any(|key| server.and_then(|server| get(server, key)).is_some())
         {
             return Err(
                 "httpServer asks for a login or TLS, which this port does not have. Remove \
@@ -88,7 +90,7 @@ impl Rules {
         }
         let names = |key, old_key| {
             let list = get(file, key).or(get(file, old_key)).map(texts);
-            list.map(|list| list.iter().map(|it| ObjectName::parse(it)).collect()).transpose()
+            list.map(|list| list.iter().map(|name| ObjectName::parse(name)).collect()).transpose()
         };
         let mut rules = Rules {
             has_lowercase_names: is_true(file, "lowercaseOutputName"),
@@ -121,7 +123,9 @@ impl Rules {
 
     pub(crate) fn excludes_attribute(&self, bean: &Bean, attribute: &str) -> bool {
         let mut lists = self.excluded_attributes.iter();
-        lists.any(|(name, list)| list.iter().any(|it| it == attribute) && name.matches(bean))
+        lists.any(|(name, list)| {
+            list.iter().any(|excluded| excluded == attribute) && name.matches(bean)
+        })
     }
 }
 
@@ -135,10 +139,12 @@ impl Rule {
             name: field("name"),
             value: field("value").filter(|value| !value.is_empty()),
             factor: field("valueFactor")
-                .map(|it| it.parse().map_err(|_| format!("valueFactor {it:?} is no number")))
+                .map(|factor| {
+                    factor.parse().map_err(|_| format!("valueFactor {factor:?} is no number"))
+                })
                 .transpose()?,
             help: field("help"),
-            kind: match field("type").map(|it| it.to_uppercase()).as_deref() {
+            kind: match field("type").map(|kind| kind.to_uppercase()).as_deref() {
                 Some("GAUGE") => Kind::Gauge,
                 Some("COUNTER") => Kind::Counter,
                 _ => Kind::Untyped,
@@ -147,9 +153,10 @@ impl Rule {
             has_snake_case: is_true(yaml, "attrNameSnakeCase"),
             is_cached: is_true(yaml, "cache"),
         };
-        match rule.name.is_some() && rule.pattern.is_none() || !yaml.is_mapping() {
-            true => Err("it needs a pattern".to_owned()),
-            false => Ok(rule),
+        if rule.name.is_some() && rule.pattern.is_none() || !yaml.is_mapping() {
+            Err("it needs a pattern".to_owned())
+        } else {
+            Ok(rule)
         }
     }
 }
@@ -181,10 +188,14 @@ fn text(value: &Yaml<'_>) -> Option<String> {
     let number = || {
         value
             .as_integer()
-            .map(|it| it.to_string())
-            .or(value.as_floating_point().map(|it| it.to_string()))
+            .map(|integer| integer.to_string())
+            .or(value.as_floating_point().map(|real| real.to_string()))
     };
-    value.as_str().map(str::to_owned).or_else(number).or(value.as_bool().map(|it| it.to_string()))
+    value
+        .as_str()
+        .map(str::to_owned)
+        .or_else(number)
+        .or(value.as_bool().map(|flag| flag.to_string()))
 }
 
 fn texts(list: &Yaml<'_>) -> Vec<String> {
@@ -194,7 +205,7 @@ fn texts(list: &Yaml<'_>) -> Vec<String> {
 fn is_true(map: &Yaml<'_>, key: &str) -> bool {
     get(map, key)
         .and_then(text)
-        .is_some_and(|it| matches!(&*it.to_lowercase(), "true" | "yes" | "on"))
+        .is_some_and(|word| matches!(&*word.to_lowercase(), "true" | "yes" | "on"))
 }
 
 #[cfg(test)]
@@ -207,7 +218,7 @@ mod tests {
                     - &base {pattern: a, type: GAUGE}\r\n- {<<: *base, name: b}\r\n- pattern: '('";
         let rules = Rules::parse(text).unwrap();
         assert!(rules.has_lowercase_names && rules.skipped[0].starts_with("rule 3"));
-        assert_eq!(rules.list.iter().map(|it| it.kind).collect::<Vec<_>>(), [Kind::Gauge; 2]);
+        assert_eq!(rules.list.iter().map(|rule| rule.kind).collect::<Vec<_>>(), [Kind::Gauge; 2]);
         for empty in ["", "---\n", "{}", "# nothing"] {
             assert_eq!(Rules::parse(empty).unwrap().list.len(), 1);
         }

@@ -81,7 +81,8 @@ impl<'a> Jaas<'a> {
     /// The authenticator for incoming connections.
     pub(crate) fn authenticator(&self, section: &str) -> Result<Authenticator, SaslError> {
         if let Some(service) = KerberosLogin::of_section(&self.sections, section) {
-            let (skew, allows_weak) = (self.krb5.clock_skew_seconds, self.krb5.allows_weak_crypto);
+            let skew = self.krb5.clock_skew_seconds;
+            let allows_weak = self.krb5.allows_weak_crypto;
             let authenticator =
                 Authenticator::for_tickets(&service, self.krb5.realm(), skew, allows_weak);
             return authenticator.map_err(|error| self.no_kerberos(section, error));
@@ -113,10 +114,7 @@ impl<'a> Jaas<'a> {
 
     /// FIPS mode must not silently allow DIGEST-MD5.
     fn forbid_passwords_in_fips_mode(&self) -> Result<(), SaslError> {
-        match self.config.auth.sasl.fips_mode {
-            true => Err(SaslError::Fips),
-            false => Ok(()),
-        }
+        if self.config.auth.sasl.fips_mode { Err(SaslError::Fips) } else { Ok(()) }
     }
 
     fn unusable(&self, source: LoginError) -> SaslError {
@@ -124,7 +122,8 @@ impl<'a> Jaas<'a> {
     }
 
     fn no_kerberos(&self, section: &str, why: impl Display) -> SaslError {
-        let (path, section) = (self.path.clone(), section.to_owned());
+        let path = self.path.clone();
+        let section = section.to_owned();
         SaslError::Kerberos { path, section, why: why.to_string() }
     }
 }

@@ -77,7 +77,8 @@ impl RequestHandler<'_> {
     ) -> Option<Taken> {
         let Outcome::Accepted(ids) = outcome else { return None };
         let digest = ids.iter().find(|id| id.scheme() == "digest")?.clone();
-        let (rules, table) = (&self.shared.rules, self.shared.rules.access.table());
+        let rules = &self.shared.rules;
+        let table = self.shared.rules.access.table();
         // No user can lock the super user out by taking its name.
         let verdict = match login.filter(|_| ids.iter().all(|id| id.scheme() != "super")) {
             Some(login) => self.shared.password_checks.check(&table, login, conn.ip().into()),
@@ -120,8 +121,11 @@ impl RequestHandler<'_> {
             (Some(ready_us), _) => ready_us,
             (None, None) => return Some(Taken::WantsTree),
             (None, Some(tree)) => {
-                let (shared, root) = (self.shared, tree.node(NodeId::ROOT).acl());
-                let (caller, digest, now_us) = (conn.principal(), digest.text(), self.now_us);
+                let shared = self.shared;
+                let root = tree.node(NodeId::ROOT).acl();
+                let caller = conn.principal();
+                let digest = digest.text();
+                let now_us = self.now_us;
                 let attempt = match is_right {
                     Some(is_right) => {
                         shared.passwords.attempt_of_user(caller, digest, is_right, now_us)

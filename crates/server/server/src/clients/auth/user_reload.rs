@@ -22,7 +22,8 @@ impl ReloadedUsers {
         if !path.is_file() {
             return None;
         }
-        let (section, properties) = (section.to_owned(), properties.clone());
+        let section = section.to_owned();
+        let properties = properties.clone();
         let users =
             Reloadable::new(vec![path.to_owned()], move || jaas_users(&properties, &section));
         let report =

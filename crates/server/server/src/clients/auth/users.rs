@@ -19,7 +19,9 @@ impl RequestHandler<'_> {
 
     /// Checks the earlier logins of a connection. False if one of them is still being hashed.
     fn check_logins(&mut self, conn: &mut Conn, table: &Table) -> bool {
-        let (mut right, mut is_complete, mut may_gain_user) = (Vec::new(), true, false);
+        let mut right = Vec::new();
+        let mut is_complete = true;
+        let mut may_gain_user = false;
         let is_super_user = conn.identities.has_scheme("super");
         for login in conn.logins.digests().iter().filter(|_| !is_super_user) {
             match self.shared.password_checks.check(table, login, conn.ip().into()) {

@@ -53,7 +53,8 @@ impl RequestHandler<'_> {
         tree: &DataTree,
         proceed: &dyn Fn(&mut Self, &mut Conn) -> Taken,
     ) -> Taken {
-        let (policy, log) = (&self.shared.policy, &self.shared.access_log);
+        let policy = &self.shared.policy;
+        let log = &self.shared.access_log;
         let within_limits = |this: &mut Self, conn: &mut Conn| {
             this.apply_limits(conn, request, Some(tree)).unwrap_or_else(|| proceed(this, conn))
         };
@@ -235,7 +236,8 @@ impl RequestHandler<'_> {
         tree: &DataTree,
         json: &[u8],
     ) -> Taken {
-        let (xid, zxid) = (request.xid, tree.last_processed());
+        let xid = request.xid;
+        let zxid = tree.last_processed();
         let mut frame = Frame::reply(conn.out.buffer(), xid, zxid, ErrorCode::Ok);
         if request.op == OpCode::GetData {
             frame.body().put_buffer(Some(json));

@@ -53,10 +53,16 @@ impl AdminRequest {
     }
 
     fn of_multi(body: &[u8]) -> Option<Self> {
-        let (mut names_limits, mut names_others, mut names_quota) = (false, false, false);
-        for_each_part(OpCode::Multi, body, |part| match is_limits(part.path) {
-            true => names_limits = true,
-            false => (names_others, names_quota) = (true, names_quota || is_quota(part.path)),
+        let mut names_limits = false;
+        let mut names_others = false;
+        let mut names_quota = false;
+        for_each_part(OpCode::Multi, body, |part| {
+            if is_limits(part.path) {
+                names_limits = true;
+            } else {
+                names_others = true;
+                names_quota |= is_quota(part.path);
+            }
         });
         match (names_limits, names_others) {
             (true, true) => Some(Self::ChangeLimitsAndOthers),
@@ -97,7 +103,8 @@ impl AdminRequest {
             Self::Reconfig => (Capability::Operate, "reconfig", path::CONFIG),
             Self::Users | Self::AccessReport => (Capability::Administer, "access", rbac::NODE),
         };
-        let (caller, session) = (conn.principal(), conn.lifecycle.session());
+        let caller = conn.principal();
+        let session = conn.lifecycle.session();
         Attempt { caller, session, capability, operation, znode: Some(znode) }
     }
 }

@@ -38,7 +38,8 @@ impl RequestHandler<'_> {
 fn has_succeeded(op: OpCode, frame: &[u8]) -> bool {
     let mut reader = Reader::new(frame.get(4..).unwrap_or_default());
     ReplyHeader::decode(&mut reader).is_ok_and(|header| header.err == 0)
-        && (op != OpCode::Multi || MultiHeader::decode(&mut reader).is_ok_and(|it| it.op != -1))
+        && (op != OpCode::Multi
+            || MultiHeader::decode(&mut reader).is_ok_and(|header| header.op != -1))
 }
 
 /// What the last operation of a request would change in `tree`. It has names, and no secret.
@@ -56,11 +57,11 @@ pub(in crate::clients) fn describe(request: Asked<'_>, tree: &DataTree) -> Optio
     let versions = [old, new.unwrap_or_default()];
     let changes = match &*path {
         limits::NODE => {
-            let [old, new] = versions.map(|it| limits::Document::parse(it).unwrap_or_default());
+            let [old, new] = versions.map(|data| limits::Document::parse(data).unwrap_or_default());
             differences("", &old.tenants, &new.tenants, |limits| format!(" ({limits})"))
         }
         rbac::NODE => {
-            let [old, new] = versions.map(|it| rbac::Document::decode(it).unwrap_or_default());
+            let [old, new] = versions.map(|data| rbac::Document::decode(data).unwrap_or_default());
             let mode = (old.mode != new.mode).then(|| format!("mode {}", new.mode.name()));
             let users = differences("user ", &old.users, &new.users, |_| String::new());
             let roles = differences("role ", &old.roles, &new.roles, |_| String::new());

@@ -8,8 +8,8 @@ pub(crate) struct FourLetterRequest {
     pub(crate) word: Word,
     /// Received on `secureClientPort`. Each port lists only its own connections.
     pub(crate) is_secure: bool,
-    /// The mask of `stmk`.
-    pub(crate) trace_mask: Option<i64>,
+    /// The eight bytes behind the word: the mask of `stmk`, or what else `srvr` is asked for.
+    pub(crate) argument: Option<i64>,
     /// Whether `4lw.commands.whitelist` allows the word.
     pub(crate) is_allowed: bool,
 }
@@ -65,12 +65,12 @@ const ALL: &[(Word, [u8; 4], &str)] = &[
 impl Word {
     /// Recognizes a word in the first four bytes of a connection.
     pub(crate) fn from_bytes(bytes: [u8; 4]) -> Option<Self> {
-        ALL.iter().find(|row| row.1 == bytes).map(|row| row.0)
+        ALL.iter().find(|(_, known, _)| *known == bytes).map(|(word, ..)| *word)
     }
 
     /// The name in `4lw.commands.whitelist`.
     pub(crate) fn name(self) -> &'static str {
-        ALL.iter().find(|row| row.0 == self).map_or("", |row| row.2)
+        ALL.iter().find(|(word, ..)| *word == self).map_or("", |(.., name)| name)
     }
 }
 

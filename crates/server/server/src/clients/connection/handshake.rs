@@ -26,7 +26,7 @@ impl RequestHandler<'_> {
             // It has no answer, and fails next as an invalid frame length.
             return false;
         }
-        let trace_mask = behind.first_chunk::<MASK_BYTES>().map(|mask| i64::from_be_bytes(*mask));
+        let argument = behind.first_chunk::<MASK_BYTES>().map(|mask| i64::from_be_bytes(*mask));
         conn.lifecycle.received_word();
         conn.stats.received += 1;
         // Counted immediately: as in Java, the answer includes its own request.
@@ -34,7 +34,7 @@ impl RequestHandler<'_> {
         self.shared.metrics.count(Counter::BytesReceivedCount, 4);
         debug!("Processing {} command from {}", word.name(), net::java_address(conn.address));
         let is_secure = conn.is_on_secure_port;
-        let request = FourLetterRequest { conn: conn.id, word, is_secure, trace_mask, is_allowed };
+        let request = FourLetterRequest { conn: conn.id, word, is_secure, argument, is_allowed };
         self.clients.four_letter.push(request);
         true
     }

@@ -143,12 +143,14 @@ impl ConnInfo {
     fn put_session(&self, session: SessionId, line: &mut String) {
         let stats = &self.stats;
         let lop = stats.last_op.unwrap_or("NA");
-        let (established_ms, timeout_ms) = (stats.established_ms, self.timeout_ms);
+        let established_ms = stats.established_ms;
+        let timeout_ms = self.timeout_ms;
         *line += &format!(",sid={session},lop={lop},est={established_ms},to={timeout_ms}");
         if let Some(cxid) = stats.last_cxid {
             *line += &format!(",lcxid=0x{cxid:x}");
         }
-        let (min_ms, average_ms) = (stats.min_latency_ms(), stats.average_latency_ms());
+        let min_ms = stats.min_latency_ms();
+        let average_ms = stats.average_latency_ms();
         *line += &format!(
             ",lzxid={},lresp={},llat={},minlat={min_ms},avglat={average_ms},maxlat={}",
             stats.last_zxid, stats.last_response_ms, stats.last_latency_ms, stats.max_latency_ms

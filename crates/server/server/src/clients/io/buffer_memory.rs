@@ -75,7 +75,8 @@ impl BufferMemory {
 impl IoThread<'_> {
     /// Runs at the end of each round.
     pub(super) fn enforce_memory_limit(&mut self) {
-        let (now_ms, memory) = (self.now_ms(), &mut self.memory);
+        let now_ms = self.now_ms();
+        let memory = &mut self.memory;
         let has_changed = memory.held != memory.published;
         if has_changed {
             self.shared.memory.update_connections(memory.published, memory.held);
@@ -103,7 +104,8 @@ impl IoThread<'_> {
     }
 
     fn close_largest(&mut self, now_ms: i64) {
-        let (mut stalled_bytes, mut is_any_blocked) = (0, false);
+        let mut stalled_bytes = 0;
+        let mut is_any_blocked = false;
         let mut largest: Vec<(usize, ConnId)> = Vec::new();
         for conn in self.conns.values() {
             is_any_blocked |= conn.readiness.is_blocked();

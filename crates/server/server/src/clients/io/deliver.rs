@@ -188,7 +188,8 @@ impl IoThread<'_> {
 
     fn close_by_core(&mut self, id: ConnId, reason: CloseReason) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        let (address, session) = (net::java_address(conn.address), conn.session_text());
+        let address = net::java_address(conn.address);
+        let session = conn.session_text();
         match reason {
             CloseReason::ClientAhead => info!(
                 "Refusing session request for client {address} as it has seen a later zxid than \

@@ -143,7 +143,8 @@ impl IoThread<'_> {
 
     pub(in crate::clients) fn close_for(&mut self, id: ConnId, cause: &CloseCause) {
         let Some(conn) = self.conns.get(&id) else { return };
-        let (session, address) = (conn.session_text(), net::java_address(conn.address));
+        let session = conn.session_text();
+        let address = net::java_address(conn.address);
         warn!("Close of session {session}: {address}: {cause}");
         self.close(id);
     }
@@ -151,7 +152,8 @@ impl IoThread<'_> {
     /// The client closed its side. As in Java, outstanding replies are dropped.
     fn ended(&mut self, id: ConnId) {
         let Some(conn) = self.conns.get(&id) else { return };
-        let (address, session) = (net::java_address(conn.address), conn.session_text());
+        let address = net::java_address(conn.address);
+        let session = conn.session_text();
         self.shared.metrics.count(Counter::ConnectionDropCount, 1);
         debug!(
             "Unable to read additional data from client, it probably closed the socket: \

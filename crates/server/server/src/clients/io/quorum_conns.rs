@@ -48,7 +48,8 @@ impl QuorumConns {
         });
         match socket {
             Ok(socket) => {
-                let (is_readable, is_half_closed) = (true, false);
+                let is_readable = true;
+                let is_half_closed = false;
                 self.conns.push(QuorumConn { token, half, socket, is_readable, is_half_closed });
             }
             Err(error) => {

@@ -26,9 +26,10 @@ impl SendBuffer {
     }
 
     pub(super) fn push_reply(&mut self, frame: &[u8], splices: Vec<Splice>) {
-        match splices.is_empty() {
-            true => self.buffer().extend_from_slice(frame),
-            false => self.queue.get_or_insert_default().push_reply(frame, splices),
+        if splices.is_empty() {
+            self.buffer().extend_from_slice(frame)
+        } else {
+            self.queue.get_or_insert_default().push_reply(frame, splices)
         }
     }
 
@@ -58,9 +59,13 @@ impl SendBuffer {
         max_bytes: usize,
         socket: &mut impl Write,
     ) -> Option<io::Result<Flushed>> {
-        let queue =
-            self.queue.as_mut().filter(|it| it.shared_bytes() > 0 && self.ready.is_empty())?;
-        let (mut slices, mut left, has_events) = (Vec::new(), max_bytes, queue.event_bytes() > 0);
+        let queue = self
+            .queue
+            .as_mut()
+            .filter(|queue| queue.shared_bytes() > 0 && self.ready.is_empty())?;
+        let mut slices = Vec::new();
+        let mut left = max_bytes;
+        let has_events = queue.event_bytes() > 0;
         for bytes in queue.leading_bytes() {
             slices.push(IoSlice::new(&bytes[..bytes.len().min(left)]));
             left = left.saturating_sub(bytes.len());

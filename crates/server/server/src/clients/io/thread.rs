@@ -189,7 +189,8 @@ impl<'a> IoThread<'a> {
             self.admit_large_writes();
             self.handler.linearizable.publish(&self.shared.metrics);
             self.shared.metrics.latencies.publish(&mut self.handler.timing.latencies);
-            let (shared, began_us) = (&self.shared, self.handler.now_us);
+            let shared = &self.shared;
+            let began_us = self.handler.now_us;
             self.handler.local_stats.publish(
                 &shared.stats,
                 &shared.metrics,
@@ -411,7 +412,8 @@ impl<'a> IoThread<'a> {
             self.expiry.put(id, due_ms);
             return;
         }
-        let (address, session) = (net::java_address(conn.address), conn.session_text());
+        let address = net::java_address(conn.address);
+        let session = conn.session_text();
         info!("Closing the idle connection of {address}, session {session}");
         self.shared.metrics.count(Counter::SessionlessConnectionsExpired, 1);
         self.close(id);

@@ -67,7 +67,8 @@ impl Turn {
 
     /// Whether a turn that has ended took its full time.
     pub(super) fn is_used_up(&self, clock: &Clock) -> bool {
-        self.is_over || self.began_us.is_some_and(|it| clock.monotonic_us() - it >= TURN_US)
+        self.is_over
+            || self.began_us.is_some_and(|began_us| clock.monotonic_us() - began_us >= TURN_US)
     }
 }
 
@@ -95,11 +96,11 @@ impl IoThread<'_> {
             return;
         }
         let share_us = TURN_US.max(self.shared.clock.monotonic_us() - self.handler.now_us);
-        self.serve_for(share_us, |it| &mut it.receiving, Self::pump_queued);
+        self.serve_for(share_us, |background| &mut background.receiving, Self::pump_queued);
         self.run_core();
         self.take_messages();
         self.flush_all();
-        self.serve_for(share_us, |it| &mut it.sending, Self::flush_queued);
+        self.serve_for(share_us, |background| &mut background.sending, Self::flush_queued);
         if let Some(id) = self.background.unwatching.pop_front() {
             self.remove_watches(id);
         }

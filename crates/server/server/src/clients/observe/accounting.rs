@@ -74,7 +74,8 @@ impl RequestHandler<'_> {
         let Ok(header) = RequestHeader::decode(&mut reader) else { return };
         let is_request = conn.lifecycle.is_ready();
         let Some(op) = OpCode::from_code(header.op).filter(|_| is_request) else { return };
-        let (xid, body) = (header.xid, reader.remaining());
+        let xid = header.xid;
+        let body = reader.remaining();
         self.note_dialect(conn, op, body);
         conn.load.usage += Usage::of_request(op, body);
         let reply = (conn.fence.with_core() == 0).then_some(reply_bytes);
@@ -153,9 +154,11 @@ impl RequestHandler<'_> {
         weight: u64,
     ) {
         let Asked { xid, op, body } = request;
-        let (mut count, mut at) = (0_usize, 0);
+        let mut count = 0_usize;
+        let mut at = 0;
         for_each_part(op, body, |_| count += 1);
-        let (step, mut paths) = (count.div_ceil(SAMPLED_PARTS_MAX), Vec::new());
+        let step = count.div_ceil(SAMPLED_PARTS_MAX);
+        let mut paths = Vec::new();
         for_each_part(op, body, |part| {
             if at % step == 0 {
                 let weight = weight * step.min(count - at) as u64;
@@ -218,7 +221,8 @@ impl IoThread<'_> {
 }
 
 fn label<'c>(conn: &'c mut Conn, rules: &Rules) -> &'c Arc<ClientLabel> {
-    let (session, count) = (conn.session_id(), conn.identities.ids().len());
+    let session = conn.session_id();
+    let count = conn.identities.ids().len();
     conn.load.label.take_if(|(label, ids)| label.session != session || *ids != count);
     let new =
         || (Arc::new(ClientLabel::new(session, conn.address, conn.identities.ids(), rules)), count);

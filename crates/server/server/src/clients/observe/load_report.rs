@@ -98,7 +98,8 @@ pub(crate) fn load_report(shared: &Shared, clients: &Clients, query: &Query) -> 
 }
 
 fn add_load(report: &mut Report, shared: &Shared, clients: &Clients, query: &Query) {
-    let (connected, server) = (connected(clients), report.server);
+    let connected = connected(clients);
+    let server = report.server;
     let now_ms = shared.clock.monotonic_ms();
     let first_second = (now_ms / 1000 - i64::from(query.window_s)).max(0);
     report.window_seconds = (now_ms - first_second * 1000).max(1) as f64 / 1000.0;
@@ -158,7 +159,8 @@ fn owner(shared: &Shared, path: &str, connected: &[Connected], server: i64) -> O
 fn add_connections(load: &mut Load, shared: &Shared, connected: &[Connected], server: i64) {
     for some in connected.chunks(CONNS_PER_LOCK) {
         let held: Vec<Figures> = {
-            let (tree, watches) = (shared.tree(), shared.watches());
+            let tree = shared.tree();
+            let watches = shared.watches();
             let held = |(conn, client): &Connected| Figures {
                 connections: Some(1),
                 watches: watches.watch_count_of(conn.watcher()) as u64,

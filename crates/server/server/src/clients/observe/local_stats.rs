@@ -93,13 +93,11 @@ impl LocalStats {
 
     /// Keeps the allocations.
     fn clear(&mut self) {
-        let (mut all_ms, mut reads_ms, mut updates_ms, mut waited_ms, namespaces) = (
-            std::mem::take(&mut self.all_ms),
-            std::mem::take(&mut self.reads_ms),
-            std::mem::take(&mut self.updates_ms),
-            std::mem::take(&mut self.waited_ms),
-            std::mem::take(&mut self.namespaces),
-        );
+        let mut all_ms = std::mem::take(&mut self.all_ms);
+        let mut reads_ms = std::mem::take(&mut self.reads_ms);
+        let mut updates_ms = std::mem::take(&mut self.updates_ms);
+        let mut waited_ms = std::mem::take(&mut self.waited_ms);
+        let namespaces = std::mem::take(&mut self.namespaces);
         all_ms.clear();
         reads_ms.clear();
         updates_ms.clear();

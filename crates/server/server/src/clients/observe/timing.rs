@@ -173,11 +173,11 @@ impl Queues {
     /// Counts a request with an earlier one that has the same times, if there is one.
     #[inline]
     fn join(&mut self, op: OpCode, arrived_us: i64, round_us: i64) -> bool {
-        let is_alike = |it: &&mut Answered| {
-            (it.times.arrived_us(), it.round_us) == (arrived_us, round_us)
-                && (it.op == op || it.op.is_write() == op.is_write())
+        let is_alike = |reply: &&mut Answered| {
+            (reply.times.arrived_us(), reply.round_us) == (arrived_us, round_us)
+                && (reply.op == op || reply.op.is_write() == op.is_write())
         };
-        self.unsent.iter_mut().rev().take(2).find(is_alike).map(|it| it.count += 1).is_some()
+        self.unsent.iter_mut().rev().take(2).find(is_alike).map(|reply| reply.count += 1).is_some()
     }
 }
 
@@ -225,8 +225,8 @@ impl RequestHandler<'_> {
             }
             _ => false,
         };
-        let (arrived_us, began_us) =
-            (conn.timing.arrived_us, self.turn.checked_us().max(self.now_us));
+        let arrived_us = conn.timing.arrived_us;
+        let began_us = self.turn.checked_us().max(self.now_us);
         let may_join = is_small && !self.shared.slow_requests.is_slow(began_us - arrived_us);
         if may_join && conn.timing.queues(&mut self.timing).join(op, arrived_us, self.now_us) {
             return;
@@ -262,9 +262,10 @@ impl RequestHandler<'_> {
         queues
             .unsent
             .iter_mut()
-            .for_each(|it| it.unsent_bytes = it.unsent_bytes.saturating_sub(bytes));
+            .for_each(|reply| reply.unsent_bytes = reply.unsent_bytes.saturating_sub(bytes));
         self.end_unsent(conn, true);
-        let is_idle = |it: &mut Box<Queues>| it.forwarded.is_empty() && it.unsent.is_empty();
+        let is_idle =
+            |queues: &mut Box<Queues>| queues.forwarded.is_empty() && queues.unsent.is_empty();
         if let Some(queues) = conn.timing.queues.take_if(is_idle)
             && queues.forwarded.capacity() <= SPARE_FORWARDED_MAX
             && self.timing.spare.len() < SPARE_MAX
@@ -290,10 +291,11 @@ impl RequestHandler<'_> {
 
     /// Ends those that were sent, or else all.
     fn end_unsent(&mut self, conn: &mut Conn, only_sent: bool) {
-        let (mut now_us, clock) = (None, self.shared.clock);
+        let mut now_us = None;
+        let clock = self.shared.clock;
         while let Some(queues) = &mut conn.timing.queues
             && let Some(mut reply) =
-                queues.unsent.pop_front_if(|it| !only_sent || it.unsent_bytes == 0)
+                queues.unsent.pop_front_if(|reply| !only_sent || reply.unsent_bytes == 0)
         {
             reply.times.pass(Stage::Send, *now_us.get_or_insert_with(|| clock.monotonic_us()));
             self.end_timing(conn, &reply, 0, only_sent);

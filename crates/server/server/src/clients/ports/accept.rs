@@ -143,10 +143,12 @@ impl IoThread<'_> {
 
     /// Whether a connection may start its TLS handshake. Plaintext connections always pass.
     fn may_start_handshake(&self, kind: ListenerKind, address: SocketAddr) -> bool {
-        let (shared, clients) = (self.shared, self.clients);
+        let shared = self.shared;
+        let clients = self.clients;
         let Some(tls) = clients.tls.as_ref().filter(|_| kind != ListenerKind::Plain) else {
             if shared.config.has_netty() {
-                let (stats, is_local) = (&shared.stats, address.ip().to_canonical().is_loopback());
+                let stats = &shared.stats;
+                let is_local = address.ip().to_canonical().is_loopback();
                 let count = if is_local { &stats.plain_local } else { &stats.plain_remote };
                 count.fetch_add(1, Relaxed);
             }

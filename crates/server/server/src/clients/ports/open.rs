@@ -36,7 +36,8 @@ impl ClientPorts {
             };
             address.as_ref().map(listen).transpose()
         };
-        let (plain, secure) = (open(&listeners.plain)?, open(&listeners.secure)?);
+        let plain = open(&listeners.plain)?;
+        let secure = open(&listeners.secure)?;
         let has_any = plain.is_some() || secure.is_some();
         Ok(has_any.then(|| ClientPorts {
             plain,

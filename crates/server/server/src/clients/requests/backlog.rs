@@ -27,14 +27,16 @@ impl Backlog {
     pub(super) fn push(&mut self, bytes: &[u8], frame_max_bytes: usize, arrived_us: i64) -> usize {
         let mut tail = std::mem::take(&mut self.tail);
         tail.extend_from_slice(bytes);
-        let (mut at, mut pings) = (0, 0);
+        let mut at = 0;
+        let mut pings = 0;
         loop {
             match next_frame(&tail[at..], frame_max_bytes) {
                 Ok(FrameHead::Whole(frame)) => {
                     let end = at + 4 + frame.len();
-                    match frame.get(4..) == Some(&OpCode::Ping.code().to_be_bytes()) {
-                        true => pings += 1,
-                        false => self.push_frame(&tail[at..end], arrived_us),
+                    if frame.get(4..) == Some(&OpCode::Ping.code().to_be_bytes()) {
+                        pings += 1;
+                    } else {
+                        self.push_frame(&tail[at..end], arrived_us)
                     }
                     at = end;
                 }
@@ -113,7 +115,8 @@ mod tests {
         let sent: Vec<u8> =
             (0..100).flat_map(|xid| [request(xid), ping.clone()]).flatten().collect();
         for piece in [1, 13, 5000, sent.len()] {
-            let (mut backlog, mut out) = (Backlog::default(), Vec::new());
+            let mut backlog = Backlog::default();
+            let mut out = Vec::new();
             let pings: usize = sent.chunks(piece).map(|bytes| backlog.push(bytes, 1000, 0)).sum();
             while backlog.take(3, &mut out).is_some() {}
             assert_eq!((pings, backlog.bytes()), (100, 0));

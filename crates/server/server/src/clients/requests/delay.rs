@@ -158,7 +158,8 @@ impl RequestHandler<'_> {
     }
 
     fn keep_alive(&mut self, conn: &mut Conn, delay: &mut Delay) {
-        let (now_ms, timeout_ms) = (self.now_us / 1000, i64::from(conn.activity.timeout_ms()));
+        let now_ms = self.now_us / 1000;
+        let timeout_ms = i64::from(conn.activity.timeout_ms());
         delay.tick_us = self.now_us + (timeout_ms * 1000 / TICKS_PER_TIMEOUT).max(1000);
         if conn.lifecycle.is_closing() || conn.is_slow_reader() {
             return;

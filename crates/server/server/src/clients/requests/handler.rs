@@ -171,9 +171,10 @@ impl RequestHandler<'_> {
             return Step::Close(CloseCause::NotServing);
         }
         let length = u32::from_be_bytes(*head) as usize;
-        match self.limits.has_room_for(length) {
-            true => Step::Partial,
-            false => Step::Close(self.refuse_large(length)),
+        if self.limits.has_room_for(length) {
+            Step::Partial
+        } else {
+            Step::Close(self.refuse_large(length))
         }
     }
 
@@ -319,7 +320,8 @@ impl RequestHandler<'_> {
             }
             out.truncate(out.len() - 4 - ReplyHeader::LEN);
         }
-        let (frames, spliced) = (&out[start..], spliced_bytes(&served.splices));
+        let frames = &out[start..];
+        let spliced = spliced_bytes(&served.splices);
         self.copied_bytes = frames.len() + served.splices.len() * size_of::<Splice>();
         conn.stats.sent += count_responses(frames, spliced, &mut self.local_stats);
         if !is_error {
@@ -402,7 +404,8 @@ impl RequestHandler<'_> {
         tree: &DataTree,
         err: ErrorCode,
     ) -> Taken {
-        let (Asked { xid, op, body }, zxid) = (request, tree.last_processed());
+        let Asked { xid, op, body } = request;
+        let zxid = tree.last_processed();
         if let Some(audit) = &mut self.audit {
             let mut reply = Vec::new();
             Frame::reply(&mut reply, xid, zxid, err).end();

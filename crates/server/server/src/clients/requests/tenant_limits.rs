@@ -86,7 +86,8 @@ impl RequestHandler<'_> {
         if matches!(op, OpCode::Ping | OpCode::CloseSession) {
             return None;
         }
-        let (table, (limits, who)) = (self.tenant_table.as_ref()?, limits_of(conn));
+        let table = self.tenant_table.as_ref()?;
+        let (limits, who) = limits_of(conn);
         let verdict =
             limits.admit(table, who, (op, body), (self.shared, tree), self.now_us).err()?;
         Some(match (verdict, tree) {
@@ -148,7 +149,8 @@ impl IoThread<'_> {
 }
 
 fn limits_of(conn: &mut Conn) -> (&mut ConnLimits, Requester<'_>) {
-    let (session, address) = (conn.session_id(), conn.ip());
+    let session = conn.session_id();
+    let address = conn.ip();
     let who = Requester { conn: conn.id, session, address, ids: conn.identities.ids() };
     (conn.tenant_limits.get_or_insert_default(), who)
 }

@@ -1,7 +1,8 @@
 //! Replays the history for connections and answers their requests.
 
 use std::fmt::Display;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -15,7 +16,7 @@ use proto::{Id, ReplyHeader, SessionId, SetWatches, Zxid};
 use tracing::debug;
 use tree::DataTree;
 
-use super::{Replayed, Request};
+use super::{AnsweredRequest, Replayed, Request};
 use crate::clients::{Clients, IoMessage};
 use crate::observe::metrics::Counter;
 use crate::shared::Shared;
@@ -49,8 +50,16 @@ impl Job {
     pub(super) fn new(conn: ConnId, ids: Arc<[Id]>, timeout_ms: i32, received: Zxid) -> Self {
         let allowed = Duration::from_millis(timeout_ms.unsigned_abs().into()) / 3;
         let deadline = Instant::now() + allowed.min(DURATION_MAX);
-        let (requests, position, answering, is_answered) = Default::default();
-        Job { conn, ids, received, deadline, requests, position, answering, is_answered }
+        Job {
+            conn,
+            ids,
+            received,
+            deadline,
+            requests: Vec::new(),
+            position: OnceLock::new(),
+            answering: Mutex::new(()),
+            is_answered: AtomicBool::new(false),
+        }
     }
 
     /// Where the replay begins; `None` if the requests restore no persistent watch.
@@ -60,7 +69,8 @@ impl Job {
             let is_persistent = |batch: &&SetWatches<'_>| {
                 !batch.persistent.is_empty() || !batch.persistent_recursive.is_empty()
             };
-            let seen = batches.iter().filter(is_persistent).map(|it| it.relative_zxid).min()?;
+            let seen =
+                batches.iter().filter(is_persistent).map(|batch| batch.relative_zxid).min()?;
             Some(self.received.max(Zxid(seen)))
         })
     }
@@ -112,7 +122,9 @@ impl Replayer<'_> {
             match job.position(self.shared) {
                 None => self.answer(job, None, &self.shared.tree()),
                 Some(Zxid::ZERO) => self.skip(job, &"the client has seen no zxid"),
-                Some(position) if self.shared.history.applied().is_ok_and(|it| it < position) => {
+                Some(position)
+                    if self.shared.history.applied().is_ok_and(|applied| applied < position) =>
+                {
                     self.skip(job, &"the client is ahead of this server");
                 }
                 Some(position) => {
@@ -160,7 +172,9 @@ impl Replayer<'_> {
     fn catch_up(&self, all: &mut Vec<Running<'_>>) {
         while let Err((failed, error)) = self.read(all) {
             let usable = if let Error::Purged { oldest, .. } = error { oldest } else { failed };
-            for running in all.extract_if(.., |it| it.position <= failed || it.position < usable) {
+            for running in all
+                .extract_if(.., |running| running.position <= failed || running.position < usable)
+            {
                 self.fail(running.job, &error);
             }
         }
@@ -168,7 +182,7 @@ impl Replayer<'_> {
 
     /// An error comes with the position that cannot be read from.
     fn read(&self, all: &mut Vec<Running<'_>>) -> Result<(), (Zxid, Error)> {
-        let Some(first) = all.iter().map(|it| it.position).min() else { return Ok(()) };
+        let Some(first) = all.iter().map(|running| running.position).min() else { return Ok(()) };
         let history = &self.shared.history;
         let mut reader = history.changes(first, "/").map_err(|error| (first, error))?;
         let limit = history.applied().map_err(|error| (first, error))?;
@@ -189,14 +203,16 @@ impl Replayer<'_> {
             }
             let has_read = reader.read(limit, &mut |changes| {
                 for change in changes {
-                    let behind = all.iter_mut().filter(|it| it.position < change.header.zxid);
+                    let behind =
+                        all.iter_mut().filter(|running| running.position < change.header.zxid);
                     behind.for_each(|running| running.missed.add(change));
                 }
             });
             if !has_read.map_err(|error| (reader.position(), error))? {
                 reader.wait(LOG_WAIT);
             }
-            all.iter_mut().for_each(|it| it.position = it.position.max(reader.position()));
+            all.iter_mut()
+                .for_each(|running| running.position = running.position.max(reader.position()));
         }
     }
 
@@ -259,16 +275,27 @@ impl Replayer<'_> {
             metrics.count(Counter::WatchReplays, 1);
             frames = missed.take_frames();
             for (request, batch) in job.requests.iter().zip(batches) {
-                let (remaining, mut body) = (missed.remaining(batch), Vec::new());
+                let remaining = missed.remaining(batch);
+                let mut body = Vec::new();
                 let remaining = proto::Request::SetWatches(remaining);
                 remaining.encode(&mut body);
                 serve(request, remaining.op(), &body, &mut frames);
             }
         } else {
             metrics.count(Counter::WatchReplaysSkipped, job.position(self.shared).is_some().into());
-            job.requests.iter().for_each(|it| serve(it, it.op, &it.body, &mut frames));
+            job.requests
+                .iter()
+                .for_each(|request| serve(request, request.op, &request.body, &mut frames));
         }
-        let answered = job.requests.iter().map(|it| (it.op, it.xid, it.received_us)).collect();
+        let answered = job
+            .requests
+            .iter()
+            .map(|request| AnsweredRequest {
+                op: request.op,
+                xid: request.xid,
+                received_us: request.received_us,
+            })
+            .collect();
         let replayed = Replayed {
             conn: job.conn,
             frames,

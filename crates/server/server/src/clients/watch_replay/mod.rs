@@ -77,8 +77,15 @@ pub(crate) struct Replayed {
     zxid: Zxid,
     /// The memory limit has left no room for the watches.
     has_lost_watches: bool,
-    /// Operation, xid and time of arrival of each request.
-    answered: Vec<(OpCode, i32, i64)>,
+    answered: Vec<AnsweredRequest>,
+}
+
+/// What the statistics need of a request that a replay has answered.
+#[derive(Debug)]
+struct AnsweredRequest {
+    op: OpCode,
+    xid: i32,
+    received_us: i64,
 }
 
 impl RequestHandler<'_> {
@@ -145,7 +152,7 @@ impl IoThread<'_> {
         }
         conn.out.buffer().extend_from_slice(&replayed.frames);
         conn.stats.sent += count_responses(&replayed.frames, 0, &mut self.handler.local_stats);
-        for (op, xid, received_us) in &replayed.answered {
+        for AnsweredRequest { op, xid, received_us } in &replayed.answered {
             self.handler.answered(conn, *op, *xid, replayed.zxid, false, *received_us);
         }
         conn.replay.unanswered -= replayed.answered.len();

@@ -61,7 +61,7 @@ impl Receipts {
     pub(super) fn received_before(&self, conn: &Conn) -> Zxid {
         let receipts = self.lock();
         let receipt = conn.lifecycle.session().and_then(|session| receipts.get(&session));
-        receipt.filter(|it| it.conn != conn.id).map_or(Zxid::ZERO, |it| it.zxid)
+        receipt.filter(|receipt| receipt.conn != conn.id).map_or(Zxid::ZERO, |receipt| receipt.zxid)
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<SessionId, Receipt>> {

@@ -78,7 +78,7 @@ impl Counters {
         let average = srvr.field("Latency min/avg/max:").and_then(|all| all.split('/').nth(1));
         Some(Counters {
             requests: srvr.field("Received:")?.parse().ok(),
-            latency_avg_ms: average.and_then(|it| it.parse().ok()),
+            latency_avg_ms: average.and_then(|text| text.parse().ok()),
             connections: srvr.number("Connections:"),
             outstanding: srvr.number("Outstanding:"),
             nodes: srvr.number("Node count:"),
@@ -95,9 +95,12 @@ mod tests {
     fn what_java_does_not_tell_stays_unknown() {
         let java = "Zookeeper version: 3.9.5\nLatency min/avg/max: 0/1.25/9\nReceived: 17\nSent: 16\n\
                     Connections: 2\nOutstanding: 0\nZxid: 0x5\nMode: follower\nNode count: 7\n";
-        let it = Counters::parse(java).unwrap();
-        assert_eq!((it.requests, it.latency_avg_ms, it.nodes), (Some(17), Some(1.25), Some(7)));
-        assert_eq!((it.sync_count, it.memory_bytes), (None, None));
+        let counters = Counters::parse(java).unwrap();
+        assert_eq!(
+            (counters.requests, counters.latency_avg_ms, counters.nodes),
+            (Some(17), Some(1.25), Some(7))
+        );
+        assert_eq!((counters.sync_count, counters.memory_bytes), (None, None));
         assert!(Counters::parse("This ZooKeeper instance is not currently serving").is_none());
     }
 }

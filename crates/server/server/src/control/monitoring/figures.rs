@@ -105,7 +105,7 @@ impl Figures {
             let step = sample.at_ms / step_ms;
             if points.all.back().is_none_or(|last| i64::from(last.step) < step) {
                 let is_old =
-                    |it: &mut Point| (step - i64::from(it.step)) * step_ms > window_s * 1000;
+                    |point: &mut Point| (step - i64::from(point.step)) * step_ms > window_s * 1000;
                 while points.all.pop_front_if(is_old).is_some() {}
                 points
                     .all
@@ -122,8 +122,9 @@ impl Figures {
 
     /// The answer to `srvr`, if its argument asks for figures.
     pub(crate) fn answer(&self, argument: i64, uptime_ms: i64) -> Option<String> {
-        let resolution =
-            RESOLUTIONS.iter().position(|it| *it.argument == argument.to_be_bytes())?;
+        let resolution = RESOLUTIONS
+            .iter()
+            .position(|resolution| *resolution.argument == argument.to_be_bytes())?;
         serde_json::to_string(&self.series(resolution, uptime_ms)).ok()
     }
 
@@ -189,7 +190,7 @@ mod tests {
         for (resolution, count) in [151, 361, 1441].into_iter().enumerate() {
             let points = figures.series(resolution, 0).points;
             assert_eq!(points.len(), count);
-            assert!(points.iter().all(|it| it.values[..3] == [Some(7.0), Some(0.5), None]));
+            assert!(points.iter().all(|point| point.values[..3] == [Some(7.0), Some(0.5), None]));
         }
     }
 }

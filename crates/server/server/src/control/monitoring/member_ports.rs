@@ -22,13 +22,20 @@ pub struct MemberPort {
     pub tls: Option<Arc<ClientConfig>>,
 }
 
+/// A client port under the protocol that it is asked with. At most one of the two is set.
+pub(super) struct PortByProtocol {
+    pub(super) plain: Option<u16>,
+    pub(super) secure: Option<u16>,
+}
+
 impl ServerHandle {
     /// The client ports of all members, or of the standalone server. It waits for the core.
     pub fn member_ports(&self) -> Vec<MemberPort> {
         let config = self.config();
         let own_port = u16::try_from(self.client_port()).ok();
         if !config.is_distributed() {
-            let bound = config.listeners.plain.as_ref().and_then(|it| it.host.as_deref());
+            let bound =
+                config.listeners.plain.as_ref().and_then(|listener| listener.host.as_deref());
             let host =
                 bound.filter(|host| !net::is_wildcard(host)).unwrap_or("localhost").to_owned();
             return vec![MemberPort { id: 0, is_own: true, host, port: own_port, tls: None }];
@@ -37,12 +44,13 @@ impl ServerHandle {
             let (host, port) = client_address(self, member);
             let is_own = Some(member.id) == config.ensemble.my_id;
             let port = if is_own { own_port } else { port.or_else(|| usual_port(self, host)) };
-            let (port, listed_secure_port) = by_protocol(self, port);
+            let PortByProtocol { plain: port, secure: listed_secure_port } =
+                by_protocol(self, port);
             let secure_port = listed_secure_port
                 .or_else(|| usual_secure_port(self, host))
                 .filter(|_| port.is_none());
             let (secure_port, tls) =
-                secure_port.and_then(|it| Some((it, self.member_tls().ok()?))).unzip();
+                secure_port.and_then(|port| Some((port, self.member_tls().ok()?))).unzip();
             MemberPort {
                 id: member.id.0,
                 is_own,
@@ -70,10 +78,14 @@ pub(super) fn client_address<'a>(
 
 /// A member's `clientPort` as a plain port or as a TLS port. With `oxkeeper.tls.dir`, it accepts TLS
 /// from the moment that servers connect with TLS, and may accept nothing else.
-pub(super) fn by_protocol(server: &ServerHandle, port: Option<u16>) -> (Option<u16>, Option<u16>) {
+pub(super) fn by_protocol(server: &ServerHandle, port: Option<u16>) -> PortByProtocol {
     let config = server.config();
     let prefers_tls = config.listeners.is_unified_with_tls_dir && config.ensemble.tls.enabled;
-    if config.listeners.is_client_port_secure || prefers_tls { (None, port) } else { (port, None) }
+    if config.listeners.is_client_port_secure || prefers_tls {
+        PortByProtocol { plain: None, secure: port }
+    } else {
+        PortByProtocol { plain: port, secure: None }
+    }
 }
 
 /// Servers on different hosts mostly use the same `clientPort`.

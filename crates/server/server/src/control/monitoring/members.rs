@@ -11,7 +11,9 @@ use proto::{ServerId, Zxid};
 use zab::{ServerState, ZabState};
 
 use super::counters::{self, Counters};
-use super::member_ports::{by_protocol, client_address, usual_port, usual_secure_port};
+use super::member_ports::{
+    PortByProtocol, by_protocol, client_address, usual_port, usual_secure_port,
+};
 use crate::control::{MemberView, ServerHandle};
 
 pub(crate) const ASK_TIMEOUT: Duration = Duration::from_secs(2);
@@ -75,6 +77,17 @@ pub enum Detail {
     Counters,
 }
 
+/// Why a server cannot be asked.
+#[derive(Debug, thiserror::Error)]
+enum AskError {
+    #[error("its client port is not in the server list")]
+    NoPort,
+    #[error(transparent)]
+    Tls(tls::Error),
+    #[error(transparent)]
+    Word(#[from] WordError),
+}
+
 impl ServerHandle {
     /// Asks all members at once, and waits for them.
     pub fn survey(&self, detail: Detail) -> Survey {
@@ -111,14 +124,16 @@ fn is_oxkeeper(version: &str) -> bool {
 }
 
 fn own_report(server: &ServerHandle, view: Option<&MemberView>, detail: Detail) -> MemberReport {
-    let role = match view.filter(|view| view.zab_state == ZabState::Broadcast).map(|it| it.state) {
-        _ if !server.config().is_distributed() => MemberRole::Standalone,
-        Some(ServerState::Leading) => MemberRole::Leader,
-        Some(ServerState::Following) => MemberRole::Follower,
-        Some(ServerState::Observing) => MemberRole::Observer,
-        Some(ServerState::Looking) | None => MemberRole::Looking,
-    };
-    let (zxid, version) = (server.tree().last_processed(), short(&server.version().full()));
+    let role =
+        match view.filter(|view| view.zab_state == ZabState::Broadcast).map(|view| view.state) {
+            _ if !server.config().is_distributed() => MemberRole::Standalone,
+            Some(ServerState::Leading) => MemberRole::Leader,
+            Some(ServerState::Following) => MemberRole::Follower,
+            Some(ServerState::Observing) => MemberRole::Observer,
+            Some(ServerState::Looking) | None => MemberRole::Looking,
+        };
+    let zxid = server.tree().last_processed();
+    let version = short(&server.version().full());
     let counters = (detail == Detail::Counters).then(|| Counters::read(server));
     MemberReport { role, zxid: Some(zxid), version: Some(version), problem: None, counters }
 }
@@ -131,8 +146,8 @@ fn short(version: &str) -> String {
 fn ask_srvr(
     ask: impl Fn(&str) -> Result<String, WordError>,
     detail: Detail,
-) -> Result<String, String> {
-    let plain = ask("srvr").map_err(|error| error.to_string())?;
+) -> Result<String, AskError> {
+    let plain = ask("srvr")?;
     if detail == Detail::Roles || !is_oxkeeper(&plain) {
         return Ok(plain);
     }
@@ -145,32 +160,39 @@ fn ask(
     view: Option<&MemberView>,
     detail: Detail,
 ) -> MemberReport {
-    let (id, (host, port)) = (member.id, client_address(server, member));
-    let (plain_port, secure_port) = by_protocol(server, port.or_else(|| usual_port(server, host)));
-    let answer = match (plain_port, secure_port.or_else(|| usual_secure_port(server, host))) {
+    let id = member.id;
+    let (host, port) = client_address(server, member);
+    let PortByProtocol { plain, secure } =
+        by_protocol(server, port.or_else(|| usual_port(server, host)));
+    let answer = match (plain, secure.or_else(|| usual_secure_port(server, host))) {
         (Some(port), _) => ask_srvr(|word| net::ask_word(host, port, word, ASK_TIMEOUT), detail),
-        (None, Some(port)) => {
-            server.member_tls().map_err(|error| error.to_string()).and_then(|tls| {
-                ask_srvr(
-                    |word| net::ask_word_tls(host, port, word, ASK_TIMEOUT, tls.clone()),
-                    detail,
-                )
-            })
-        }
-        (None, None) => Err("its client port is not in the server list".to_owned()),
+        (None, Some(port)) => server.member_tls().map_err(AskError::Tls).and_then(|tls| {
+            ask_srvr(|word| net::ask_word_tls(host, port, word, ASK_TIMEOUT, tls.clone()), detail)
+        }),
+        (None, None) => Err(AskError::NoPort),
     };
     let mut report = match answer {
         Ok(text) => parse(&text),
         Err(problem) => {
             let role = if port.is_some() { MemberRole::Unreachable } else { MemberRole::Unknown };
-            MemberReport { role, zxid: None, version: None, problem: Some(problem), counters: None }
+            MemberReport {
+                role,
+                zxid: None,
+                version: None,
+                problem: Some(problem.to_string()),
+                counters: None,
+            }
         }
     };
     // What the quorum connections show counts when the client port tells nothing.
     if let Some(view) =
-        view.filter(|it| it.zab_state == ZabState::Broadcast && report.zxid.is_none())
+        view.filter(|view| view.zab_state == ZabState::Broadcast && report.zxid.is_none())
     {
-        let learner = view.learners.iter().flatten().find(|it| it.server == id && it.is_synced);
+        let learner = view
+            .learners
+            .iter()
+            .flatten()
+            .find(|learner| learner.server == id && learner.is_synced);
         report.role = match learner {
             _ if view.leader == Some(id) => MemberRole::Leader,
             // A connection outlives its server for a moment, unless the host has refused.

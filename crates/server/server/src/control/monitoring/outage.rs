@@ -17,7 +17,8 @@ pub(super) struct Outage {
 
 impl Outage {
     pub(super) fn check(&mut self, server: &ServerHandle) {
-        let (status, now_ms) = (server.status(), server.clock().monotonic_ms());
+        let status = server.status();
+        let now_ms = server.clock().monotonic_ms();
         if !server.config().is_distributed() || status.is_serving() && !status.is_read_only() {
             *self = Outage::default();
             return;

@@ -12,7 +12,8 @@ pub static PROCESS_ID: LazyLock<Option<u64>> = LazyLock::new(|| getrandom::u64()
 impl ServerHandle {
     /// The answer of `GET /ports`, and of `srvr` with the argument that asks for the ports.
     pub fn ports_line(&self) -> String {
-        let (config, listeners) = (self.config(), &self.config().listeners);
+        let config = self.config();
+        let listeners = &self.config().listeners;
         let port = |number: i32, host: Option<&str>| {
             let is_bound = |host: &&str| !net::is_wildcard(host);
             let number = u16::try_from(number).ok().filter(|number| *number > 0)?;

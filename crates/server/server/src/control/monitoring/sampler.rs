@@ -14,11 +14,13 @@ const PAUSE_MIN_MS: i64 = 1000;
 
 /// Takes samples until the server stops.
 pub(crate) fn sample_figures(server: &ServerHandle) {
-    let (clock, step_ms) = (server.clock(), RESOLUTIONS[0].step_ms);
+    let clock = server.clock();
+    let step_ms = RESOLUTIONS[0].step_ms;
     let mut outage = Outage::default();
     while !server.status().is_stopping() {
         outage.check(server);
-        let (counters, latencies) = (Counters::read(server), &server.metrics().latencies);
+        let counters = Counters::read(server);
+        let latencies = &server.metrics().latencies;
         let now_ms = clock.monotonic_ms();
         server.figures().add(&Sample {
             at_ms: now_ms,

@@ -108,7 +108,10 @@ impl ConnLimits {
     pub(crate) fn rebind(&mut self, table: &Table, who: Requester<'_>) {
         let earlier = std::mem::replace(&mut self.own, table.of_client(who.address, who.ids));
         self.memberships.retain(|membership| {
-            table.tenants.values().any(|it| it.has_members() && membership.is_of(&it.counts))
+            table
+                .tenants
+                .values()
+                .any(|limiter| limiter.has_members() && membership.is_of(&limiter.counts))
         });
         for counts in self.own.iter().map(|limiter| &limiter.counts) {
             let is_known = earlier.iter().any(|limiter| Arc::ptr_eq(&limiter.counts, counts));
@@ -116,19 +119,20 @@ impl ConnLimits {
                 self.memberships.extend(counts.join(who.conn, who.session, None));
             }
         }
-        self.next.take_if(|ticket| ticket.charges.iter().any(|it| !table.contains(&it.limiter)));
+        self.next
+            .take_if(|ticket| ticket.charges.iter().any(|charge| !table.contains(&charge.limiter)));
     }
 
     /// The rate that delays the next request the longest.
     pub(crate) fn exceeded_rate(&self) -> Option<Excess> {
         let ticket = self.next.as_ref()?;
-        let last = ticket.reservations.iter().max_by_key(|it| it.start_us)?;
+        let last = ticket.reservations.iter().max_by_key(|reservation| reservation.start_us)?;
         ticket.charges.iter().find_map(|Charge { limiter, .. }| {
             let Limiter { reads, writes, bytes, .. } = &**limiter;
             let rates =
                 [(reads, Resource::Reads), (writes, Resource::Writes), (bytes, Resource::Bytes)];
             let is_it =
-                |rate: &Option<_>| rate.as_ref().is_some_and(|it| Arc::ptr_eq(it, &last.rate));
+                |rate: &Option<_>| rate.as_ref().is_some_and(|rate| Arc::ptr_eq(rate, &last.rate));
             let (_, resource) = rates.into_iter().find(|(rate, _)| is_it(rate))?;
             Some(Excess { limiter: limiter.clone(), resource })
         })
@@ -156,7 +160,9 @@ impl ConnLimits {
             },
         };
         let start_us = ticket.reservations.iter().map(|reservation| reservation.start_us).max();
-        if let Some(until_us) = start_us.filter(|it| *it > now_us && !ticket.restores_watches) {
+        if let Some(until_us) =
+            start_us.filter(|start_us| *start_us > now_us && !ticket.restores_watches)
+        {
             return Err(Verdict::Delay { until_us, is_new });
         }
         ticket.reservations.drain(..).for_each(Reservation::consume);

@@ -28,14 +28,17 @@ pub(super) fn charges(table: &Table, own: &[Arc<Limiter>], op: OpCode, body: &[u
     if own.is_empty() && !table.has_paths() {
         return charges;
     }
-    let (mut parts, mut ephemerals) = (0, 0);
+    let mut parts = 0;
+    let mut ephemerals = 0;
     for_each_part(op, body, |part| {
         let is_ephemeral = u64::from(part.creates_ephemeral());
-        (parts, ephemerals) = (parts + 1, ephemerals + is_ephemeral);
+        parts += 1;
+        ephemerals += is_ephemeral;
         for limiter in table.of_path(part.path) {
             let known = charges.iter().position(|charge| Arc::ptr_eq(&charge.limiter, limiter));
             let at = known.unwrap_or_else(|| {
-                let (limiter, usage) = (limiter.clone(), Usage::default());
+                let limiter = limiter.clone();
+                let usage = Usage::default();
                 charges.push(Charge { limiter, usage, ephemerals: 0, reply_share: 0.0 });
                 charges.len() - 1
             });

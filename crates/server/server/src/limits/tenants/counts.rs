@@ -115,7 +115,8 @@ impl State {
     }
 
     fn forget_bounds(&mut self) {
-        (self.watches.upper_bound, self.ephemerals.upper_bound) = (None, None);
+        self.watches.upper_bound = None;
+        self.ephemerals.upper_bound = None;
     }
 }
 

@@ -37,7 +37,8 @@ impl Rate {
 
     /// Returns when `amount` would have been allowed to start.
     pub(super) fn charge(&self, amount: u64, now_us: i64) -> i64 {
-        let (earliest_ns, cost_ns) = (now_us * 1000 - BURST_NS, self.cost_ns(amount));
+        let earliest_ns = now_us * 1000 - BURST_NS;
+        let cost_ns = self.cost_ns(amount);
         let pay = |paid_ns: i64| Some(paid_ns.max(earliest_ns).saturating_add(cost_ns));
         let (Ok(paid_ns) | Err(paid_ns)) = self.paid_ns.fetch_update(Relaxed, Relaxed, pay);
         paid_ns.max(earliest_ns) / 1000
@@ -72,7 +73,8 @@ mod tests {
     #[test]
     fn greedy_connections_share_the_rate_equally() {
         let rate = Arc::new(Rate::new(200));
-        let (mut next_us, mut served) = ([0; 3], [0; 3]);
+        let mut next_us = [0; 3];
+        let mut served = [0; 3];
         for now_us in (0..10 * SECOND_US).step_by(1000) {
             for (next_us, served) in next_us.iter_mut().zip(&mut served) {
                 if *next_us <= now_us {

@@ -28,7 +28,7 @@ impl Table {
             let limiter = match earlier.tenants.get(&tenant) {
                 Some(same) if same.limits == limits => same.clone(),
                 other => {
-                    let counts = other.map(|it| it.counts.clone()).unwrap_or_default();
+                    let counts = other.map(|earlier| earlier.counts.clone()).unwrap_or_default();
                     Arc::new(Limiter::new(tenant.clone(), limits, counts))
                 }
             };
@@ -58,7 +58,8 @@ impl Table {
             matches!(&limiter.tenant, Tenant::Address(network) if network.contains(&address))
         });
         let mut limiters: Vec<_> = by_address.cloned().collect();
-        let names = identities(ids).flat_map(|(scheme, it)| [format!("{scheme}:{it}"), it.into()]);
+        let names =
+            identities(ids).flat_map(|(scheme, name)| [format!("{scheme}:{name}"), name.into()]);
         for limiter in names.filter_map(|name| self.tenants.get(&Tenant::Identity(name))) {
             if !limiters.iter().any(|known| Arc::ptr_eq(known, limiter)) {
                 limiters.push(limiter.clone());

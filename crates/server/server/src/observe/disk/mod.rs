@@ -80,7 +80,8 @@ impl DiskStatus {
 
     /// Returns after [`DiskStatus::wake`] or the timeout.
     pub(crate) fn wait(&self, timeout: Duration) {
-        let waited = self.woken.wait_timeout_while(lock(&self.is_woken), timeout, |it| !*it);
+        let waited =
+            self.woken.wait_timeout_while(lock(&self.is_woken), timeout, |is_woken| !*is_woken);
         *waited.unwrap_or_else(PoisonError::into_inner).0 = false;
     }
 

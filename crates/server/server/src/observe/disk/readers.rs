@@ -39,7 +39,7 @@ impl Use {
 impl Readers {
     /// The zxid in the name of the oldest file that is in use.
     pub(crate) fn oldest(&self) -> Option<Zxid> {
-        lock(&self.0).iter().find(|(_, it)| it.is_current()).map(|(zxid, _)| *zxid)
+        lock(&self.0).iter().find(|(_, usage)| usage.is_current()).map(|(zxid, _)| *zxid)
     }
 }
 
@@ -54,12 +54,12 @@ struct ReadFile {
 impl Drop for ReadFile {
     fn drop(&mut self) {
         let mut uses = lock(&self.readers.0);
-        let Some(it) = uses.get_mut(&self.zxid) else { return };
-        it.open -= 1;
+        let Some(usage) = uses.get_mut(&self.zxid) else { return };
+        usage.open -= 1;
         if self.was_read.get() {
-            it.closed = Some(Instant::now());
-            uses.retain(|_, it| it.is_current());
-        } else if !it.is_current() {
+            usage.closed = Some(Instant::now());
+            uses.retain(|_, usage| usage.is_current());
+        } else if !usage.is_current() {
             uses.remove(&self.zxid);
         }
     }
@@ -161,14 +161,16 @@ mod tests {
 
     #[test]
     fn an_open_file_is_in_use_and_a_listed_one_is_not() {
-        let (folder, readers) = (tempfile::tempdir().unwrap(), Readers::default());
+        let folder = tempfile::tempdir().unwrap();
+        let readers = Readers::default();
         for name in ["snapshot.1", "log.5", "log.9"] {
             std::fs::write(folder.path().join(name), [0; 100]).unwrap();
         }
         storage::snapshot::valid_snapshots(&readers, folder.path()).unwrap();
         assert_eq!(readers.oldest(), None);
         let open = |name| readers.open(&folder.path().join(name), OpenMode::Read).unwrap();
-        let (older, _newer) = (open("log.5"), open("log.9"));
+        let older = open("log.5");
+        let _newer = open("log.9");
         assert_eq!(readers.oldest(), Some(Zxid(5)));
         drop(older);
         assert_eq!(readers.oldest(), Some(Zxid(9)));

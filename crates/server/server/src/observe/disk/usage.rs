@@ -48,7 +48,8 @@ impl Budget {
 
 impl DiskUsage {
     pub(super) fn read(dirs: &DataDirs) -> Result<Self, storage::Error> {
-        let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
+        let snap_dir = dirs.snap_dir();
+        let log_dir = dirs.log_dir();
         Ok(DiskUsage {
             snapshots: storage::snapshots(&OsVfs, &snap_dir)?,
             logs: storage::logs(&OsVfs, &log_dir)?,
@@ -64,7 +65,8 @@ impl DiskUsage {
             Size::Bytes(bytes) => return Some(Budget::Together(bytes)),
             Size::Percent(percent) => u64::from(percent),
         };
-        let (snap, log) = (self.snap_volume?, self.log_volume?);
+        let snap = self.snap_volume?;
+        let log = self.log_volume?;
         let [snapshots, logs] = [snap, log].map(|volume| volume.total_bytes / 100 * percent);
         Some(if snap.id == log.id {
             Budget::Together(logs)

@@ -28,7 +28,7 @@ impl Part<'_> {
     pub(crate) fn creates_ephemeral(&self) -> bool {
         is_create(self.op)
             && create_flags(&mut Reader::with_limits(self.fields, UNLIMITED)).is_ok_and(|flags| {
-                CreateMode::from_flags(flags).is_some_and(|it| it.is_ephemeral())
+                CreateMode::from_flags(flags).is_some_and(|mode| mode.is_ephemeral())
             })
     }
 }
@@ -136,7 +136,8 @@ mod tests {
     /// accepts the request.
     #[test]
     fn no_decodable_part_is_missed() {
-        let (path, acl) = (Some("/p"), request::open_acl());
+        let path = Some("/p");
+        let acl = request::open_acl();
         let parts = [
             (OpCode::Create2, request::create(path, Some(b"x"), Some(&acl), 1)),
             (OpCode::CreateTtl, request::create_ttl(path, None, Some(&acl), 5, 9)),
@@ -166,7 +167,8 @@ mod tests {
     }
 
     fn encoded(operation: Operation<'_>) -> (OpCode, Vec<u8>) {
-        let (request, mut body) = (Request::ClickHouse(operation), Vec::new());
+        let request = Request::ClickHouse(operation);
+        let mut body = Vec::new();
         request.encode(&mut body);
         (request.op(), body)
     }
@@ -175,15 +177,19 @@ mod tests {
         let parts = parts.iter().map(|(op, body)| request::Part::new(*op, body.clone()));
         let valid = request::multi(&Vec::from_iter(parts));
         let mut compared = 0;
-        for (at, byte) in (0..valid.len()).flat_map(|at| [0, 1, 2, 19, 0xff].map(|it| (at, it))) {
+        for (at, byte) in (0..valid.len()).flat_map(|at| [0, 1, 2, 19, 0xff].map(|byte| (at, byte)))
+        {
             let mut body = valid.clone();
             body[at] = byte;
             let decoded =
                 Request::decode_in(Dialect::ClickHouse, OpCode::Multi, &mut Reader::new(&body));
             let Ok(Request::Multi(multi)) = decoded else { continue };
             let mut found = Vec::new();
-            for_each_part(OpCode::Multi, &body, |it| found.push(String::from_utf8_lossy(it.path)));
-            let expected: Vec<_> = multi.parts.iter().map(|it| it.path().unwrap_or("")).collect();
+            for_each_part(OpCode::Multi, &body, |part| {
+                found.push(String::from_utf8_lossy(part.path))
+            });
+            let expected: Vec<_> =
+                multi.parts.iter().map(|part| part.path().unwrap_or("")).collect();
             assert_eq!(found, expected, "byte {at} = {byte}");
             compared += 1;
         }

@@ -69,7 +69,9 @@ impl Recorder {
             history.add(self.second, *interval);
         }
         if now_ms >= self.end_ms() {
-            (self.second, self.sampled, self.skip) = (now_ms / 1000, 0, 0);
+            self.second = now_ms / 1000;
+            self.sampled = 0;
+            self.skip = 0;
         }
     }
 }
@@ -78,7 +80,8 @@ impl Recorder {
 pub(crate) fn subtrees(path: &[u8]) -> impl Iterator<Item = &str> {
     let head = &path[..path.len().min(PATH_MAX_BYTES)];
     let text = head.utf8_chunks().next().map_or("", |chunk| chunk.valid());
-    let text = text.split(char::is_control).next().filter(|it| it.starts_with('/')).unwrap_or("");
+    let text =
+        text.split(char::is_control).next().filter(|text| text.starts_with('/')).unwrap_or("");
     let whole = (text.len() == path.len()).then_some(text);
     let ancestors = text.match_indices('/').map(|(end, _)| &text[..end]);
     ancestors.chain(whole).filter(|subtree| !subtree.is_empty()).take(DEPTH_MAX)
@@ -91,7 +94,8 @@ mod tests {
     #[test]
     fn few_samples_give_the_shares_of_a_periodic_load() {
         let mut recorder = Recorder::default();
-        let (mut samples, mut counts) = (0, [0; 4]);
+        let mut samples = 0;
+        let mut counts = [0; 4];
         for request in 0..1_000_000 {
             let weight = recorder.weight(100);
             samples += u64::from(weight > 0);

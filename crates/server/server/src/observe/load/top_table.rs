@@ -54,7 +54,8 @@ mod tests {
 
     #[test]
     fn a_heavy_user_is_exact_among_any_number_of_light_ones() {
-        let (mut table, read) = (TopTable::default(), Usage { reads: 1, ..Usage::default() });
+        let mut table = TopTable::default();
+        let read = Usage { reads: 1, ..Usage::default() };
         for light in 1..=100_000 {
             table.add(&light, || light, read);
             if light % 50 == 0 {

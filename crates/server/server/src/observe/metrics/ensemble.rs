@@ -205,7 +205,8 @@ mod tests {
 
     #[test]
     fn a_leader_that_a_voter_leaves_is_counted() {
-        let (metrics, clock) = (Metrics::new(MetricsProvider::Default), Clock::start());
+        let metrics = Metrics::new(MetricsProvider::Default);
+        let clock = Clock::start();
         let ended = |why| Output::Notice(Notice::LeadingEnded(why));
         metrics.member_output(&ended(Ended::ZxidRollover), &clock);
         metrics.member_output(&ended(Ended::DisloyalVoter(ServerId(1))), &clock);

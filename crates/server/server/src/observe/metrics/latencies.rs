@@ -111,7 +111,8 @@ impl Latencies {
 
     /// Their part of the Prometheus page.
     pub(crate) fn page(&self) -> String {
-        let (mut out, requests) = (String::new(), lock(&self.requests).clone());
+        let mut out = String::new();
+        let requests = lock(&self.requests).clone();
         put_heading(&mut out, "request_latency_seconds", "histogram");
         for (histogram, kind) in requests.by_type.iter().zip(["read", "write"]) {
             histogram.put(&mut out, "request_latency_seconds", &format!("type=\"{kind}\","));

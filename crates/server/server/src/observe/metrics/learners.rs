@@ -53,7 +53,9 @@ impl Metrics {
     /// Resets the counters of all learners (`LearnerHandler.resetObserverConnectionStats`).
     pub(crate) fn reset_learners(&self) {
         for stats in self.learners.lock().values_mut() {
-            (stats.received, stats.sent, stats.requests) = (0, 0, 0);
+            stats.received = 0;
+            stats.sent = 0;
+            stats.requests = 0;
             stats.last_zxid = None;
         }
     }
@@ -77,7 +79,8 @@ impl Metrics {
             }
             LearnerEvent::Leaving { learner, items, bytes, waited } => {
                 let Some(stats) = learners.get_mut(learner) else { return };
-                let (items, bytes) = (*items as i64, *bytes as i64);
+                let items = *items as i64;
+                let bytes = *bytes as i64;
                 stats.waiting -= items;
                 stats.waiting_bytes -= bytes;
                 self.keyed(KeyedSummary::LearnerHandlerQpSize, &stats.key, &[items]);

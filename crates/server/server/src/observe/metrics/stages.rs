@@ -141,8 +141,8 @@ mod tests {
             path.proposed.note(zxid, proposed_us + zxid - 5);
             path.logged.note(zxid, logged_us + zxid - 5);
         }
-        let (mut times, round) =
-            (StageTimes::new(10), CoreRound { began_us: 1000, replied_us: 1003 });
+        let mut times = StageTimes::new(10);
+        let round = CoreRound { began_us: 1000, replied_us: 1003 };
         path.add_stages(&mut times, (op, Zxid(5)), round, true);
         assert_eq!(times.total_us(), 993);
         times.stages_us()

@@ -279,7 +279,8 @@ fn quantile(sorted: &[i64], at: f64) -> i64 {
         (Some(first), _) if below < 1 => *first,
         (_, Some(last)) if below >= sorted.len() => *last,
         (Some(_), Some(_)) => {
-            let (low, high) = (sorted[below - 1] as f64, sorted[below] as f64);
+            let low = sorted[below - 1] as f64;
+            let high = sorted[below] as f64;
             (low + position.fract() * (high - low) + 0.5).floor() as i64
         }
         _ => 0,

@@ -97,11 +97,13 @@ impl PurgeThread {
                 self.warn_if_over(usage, "Older files could not be purged; run `oxkeeper doctor`");
             }
             Some(zxid) => {
-                match plan.is_for_space {
-                    true => info!("Disk space is short: purging ahead of autopurge.purgeInterval"),
-                    false => info!("Purging to stay within oxkeeper.diskLimit"),
+                if plan.is_for_space {
+                    info!("Disk space is short: purging ahead of autopurge.purgeInterval");
+                } else {
+                    info!("Purging to stay within oxkeeper.diskLimit");
                 }
-                let is_left = |usage: DiskUsage| usage.snapshots.iter().any(|it| it.zxid < zxid);
+                let is_left =
+                    |usage: DiskUsage| usage.snapshots.iter().any(|file| file.zxid < zxid);
                 let has_run = self.purge(usage.snapshots.len() - removed, oldest_read);
                 let has_failed = has_run && self.usage().is_ok_and(is_left);
                 self.failed = has_failed.then(|| (zxid, Instant::now()));
@@ -132,7 +134,8 @@ impl PurgeThread {
     }
 
     fn warn_if_over(&mut self, usage: &DiskUsage, reason: &str) {
-        let Some(budget) = self.shared.config.purge.disk_limit.and_then(|it| usage.budget(it))
+        let Some(budget) =
+            self.shared.config.purge.disk_limit.and_then(|limit| usage.budget(limit))
         else {
             return;
         };

@@ -41,7 +41,8 @@ impl Plan {
         let mut plan = Plan { wake_bytes: smallest.unwrap_or(0) / WAKE_DIVISOR, ..Plan::default() };
         if let Some(budget) = budget {
             let candidates: Vec<_> = (0..count.saturating_sub(RETAIN_MIN)).collect();
-            plan.removed = candidates.partition_point(|it| !budget.fits(usage.bytes_from(*it)));
+            plan.removed =
+                candidates.partition_point(|first| !budget.fits(usage.bytes_from(*first)));
             plan.wants_snapshot = needs_snapshot(usage, budget, snapshot_bytes);
         }
         if config.interval.is_some() {
@@ -49,14 +50,16 @@ impl Plan {
             let short_bytes = |volume: Volume| {
                 (volume.total_bytes / SHORT_DIVISOR).min((snapshots + logs).max(AMPLE_BYTES))
             };
-            let is_snap_short = usage
-                .snap_volume
-                .is_some_and(|it| it.free_bytes < short_bytes(it).max(2 * snapshot_bytes));
-            let short_log_volume = usage.log_volume.filter(|it| it.free_bytes < short_bytes(*it));
+            let is_snap_short = usage.snap_volume.is_some_and(|volume| {
+                volume.free_bytes < short_bytes(volume).max(2 * snapshot_bytes)
+            });
+            let short_log_volume =
+                usage.log_volume.filter(|volume| volume.free_bytes < short_bytes(*volume));
             let unwanted = count.saturating_sub(config.snap_retain_count as usize);
             if (was_full || is_snap_short || short_log_volume.is_some()) && unwanted > plan.removed
             {
-                (plan.removed, plan.is_for_space) = (unwanted, true);
+                plan.removed = unwanted;
+                plan.is_for_space = true;
             }
             if let Some(volume) = short_log_volume {
                 // The logs that are kept must fit into what is free when space gets short, or into
@@ -69,7 +72,7 @@ impl Plan {
         }
         // A snapshot must not take the last space from the log.
         plan.wants_snapshot &=
-            usage.snap_volume.is_none_or(|it| it.free_bytes > 2 * snapshot_bytes);
+            usage.snap_volume.is_none_or(|volume| volume.free_bytes > 2 * snapshot_bytes);
         plan
     }
 }
@@ -165,7 +168,8 @@ mod tests {
 
     #[test]
     fn a_share_refers_to_each_volume() {
-        let (config, mut usage) = (limit(Size::Percent(6)), usage(50_000, 50_000));
+        let config = limit(Size::Percent(6));
+        let mut usage = usage(50_000, 50_000);
         assert_eq!(removed(&config, &usage, false), 5);
         usage.snap_volume = usage.log_volume;
         assert_eq!(removed(&config, &usage, false), 6);
