@@ -29,15 +29,15 @@ pub(super) struct Admin {
     pub(super) snapshots: RateLimiter,
     pub(super) restores: RateLimiter,
     pub(super) feeds: Streams,
-    /// Separate, so that feeds cannot block a backup.
+    /// The downloads of backups. They have their own slots, so that feeds cannot block a backup.
     pub(super) transfers: Streams,
     /// Java's read-only commands, and lists of sessions.
     pub(super) commands: Slots,
-    /// Separate, so that commands cannot block monitoring.
+    /// The pages of metrics. They have their own slots, so that commands cannot block monitoring.
     pub(super) scrapes: Slots,
-    /// Each has a thread for each server.
+    /// Requests that ask all members, with a thread for each member.
     pub(super) member_lists: Slots,
-    /// One at a time.
+    /// Leader transfers and reconfigurations, one at a time.
     pub(super) member_changes: Slots,
     /// The connections of administrators' requests that are not closed to make room.
     pub(super) reserved_connections: Slots,
@@ -55,7 +55,7 @@ pub(super) struct Caller {
     pub(super) port: u16,
     pub(super) origin: Origin,
     pub(super) connection: Connection,
-    /// Empty without a client certificate.
+    /// The caller's certificate chain; empty if it has presented none.
     pub(super) certificates: Arc<[CertificateDer<'static>]>,
     /// What the certificates prove; they are validated once for a connection.
     pub(super) presented_ids: Arc<OnceLock<Result<Vec<Id>, CertificateError>>>,

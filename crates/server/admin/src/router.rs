@@ -31,7 +31,8 @@ pub fn admin_routes(config: &Config, api: Routes) -> Routes<impl Sized + use<>> 
     routes
 }
 
-/// Commands are not among them, because their prefix may overlap any route.
+/// The routes of the admin port. Commands are not among them, because their prefix may overlap any
+/// route.
 fn routes(config: &Config, api: Routes) -> Routes<Arc<Admin>> {
     let observe = |operation| Requirement::Capability(Observe, operation);
     let operate = |operation| Requirement::Capability(Operate, operation);

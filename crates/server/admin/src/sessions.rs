@@ -1,4 +1,4 @@
-//! `GET /sessions` and `POST /sessions/close`
+//! `GET /sessions` and `POST /sessions/close`: lists the sessions of the ensemble, and ends one.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -27,7 +27,7 @@ pub(super) const LIST: Requirement = Requirement::Capability(Observe, "sessions"
 pub(super) const CLOSE: Requirement = Requirement::Capability(Operate, "closeSession");
 
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(15);
-/// A session as an object and as text.
+/// The memory of one session in a listing, as an object and as text.
 const SESSION_BYTES: usize = 1 << 10;
 
 #[derive(Deserialize)]

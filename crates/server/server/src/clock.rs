@@ -1,3 +1,5 @@
+//! The monotonic clock of a server, and the wall clock.
+
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use peer::Now;

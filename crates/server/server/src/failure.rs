@@ -1,3 +1,5 @@
+//! Fatal errors of a running server, and how its threads report them.
+
 use std::fmt;
 use std::sync::Arc;
 use std::thread;

@@ -69,7 +69,7 @@ pub(crate) fn peer(config: &Config, io_threads: u16, limits: Limits, seed: u64) 
     }
 }
 
-/// Which reads wait for a read barrier. Those of a standalone server are linearizable without.
+/// Which reads wait for a read barrier. A standalone server needs none.
 pub(crate) fn linearizable_reads(config: &Config) -> LinearizableReads {
     match &config.linearizable_reads[..] {
         roots if roots.is_empty() || !config.is_distributed() => LinearizableReads::Off,
@@ -188,7 +188,8 @@ pub(crate) fn history(config: &Config, vfs: Arc<dyn Vfs>) -> History {
     History::new(files, recent_history_bytes(memory_limit(config)), config.extensions.watch_replay)
 }
 
-/// The budget does not count recent transactions, so they must fit into the margin above the limit.
+/// The memory for recent transactions. The budget does not count them, so they must fit into the
+/// margin above the limit.
 fn recent_history_bytes(memory_limit: Option<usize>) -> usize {
     const MAX_BYTES: usize = 64 << 20;
     memory_limit.map_or(MAX_BYTES, |limit| (limit / 8).min(MAX_BYTES))
@@ -206,7 +207,7 @@ fn log(config: &Config) -> LogOptions {
     }
 }
 
-/// A log's padding takes real space, which `oxkeeper.diskLimit` does not count.
+/// The most padding of a log. Padding takes real space, which `oxkeeper.diskLimit` does not count.
 fn padding_max_bytes(config: &Config) -> u64 {
     const LIMIT_DIVISOR: u64 = 16;
     let limit = config.purge.disk_limit.and_then(|limit| match limit {

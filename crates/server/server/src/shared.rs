@@ -20,7 +20,8 @@ use crate::observe::stats::ServerStats;
 use crate::settings;
 use crate::status::Status;
 
-/// Data only: the queues into threads belong to the modules that run those threads.
+/// What the threads of a server share. It is data only: the queues into threads belong to the
+/// modules that run those threads.
 ///
 /// `tree` is locked before `watches`. No thread locks `tree` twice, which deadlocks as soon as a
 /// writer waits. `ARCHITECTURE.md` has the whole lock order.
@@ -77,8 +78,8 @@ impl Shared {
         }
     }
 
-    /// The lock is poisoned if the core panicked during a change. The process then exits, and no
-    /// thread may read the half-changed tree meanwhile.
+    /// Locks the tree for reading. The lock is poisoned if the core panicked during a change. The
+    /// process then exits, and no thread may read the half-changed tree meanwhile.
     pub(crate) fn tree(&self) -> RwLockReadGuard<'_, DataTree> {
         self.tree.read().expect("the core applied whole transactions")
     }

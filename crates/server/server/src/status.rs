@@ -9,7 +9,7 @@ use config::{Config, Membership};
 use proto::ServerId;
 use zab::ServerState;
 
-/// A reason that still holds is reported every minute.
+/// An older reason for the lack of a leader is outdated: one that holds is reported every minute.
 const WAIT_REASON_MAX_AGE: Duration = Duration::from_secs(90);
 
 /// Whether clients are served.
@@ -61,7 +61,7 @@ pub struct Status {
     /// The last server that this one has tried to follow; -1 for none.
     leader: AtomicI64,
     members: RwLock<Arc<Membership>>,
-    /// Changes of the server list from before it first served that are not in its files yet.
+    /// How many changes of the server list must be written before the server first serves.
     unwritten_views: AtomicUsize,
     /// Why the voters that are present elect no leader, and when that was reported.
     wait_reason: RwLock<Option<(String, Instant)>>,
@@ -102,20 +102,22 @@ impl Status {
         }
     }
 
-    /// A server that has just started rewrites its configuration files before it serves, as Java does.
+    /// Counts a server list that is queued for the disk. A server that has just started rewrites
+    /// its configuration files before it serves, as Java does.
     pub(crate) fn begin_writing_view(&self) {
         if self.mode() == Mode::Standalone {
             self.unwritten_views.fetch_add(1, Ordering::AcqRel);
         }
     }
 
-    /// Views are written in order, so those that were counted come first.
+    /// A server list has been written. Lists are written in order, so those that were counted come
+    /// first.
     pub(crate) fn end_writing_view(&self) {
         let less = |count: usize| count.checked_sub(1);
         let _ = self.unwritten_views.fetch_update(Ordering::AcqRel, Ordering::Acquire, less);
     }
 
-    /// [`State::Stopping`] is final.
+    /// Changes the state, unless the server is stopping.
     pub(crate) fn set_state(&self, state: State) {
         let change = |now| (now != State::Stopping as u8).then_some(state as u8);
         let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, change);
@@ -166,7 +168,8 @@ impl Status {
         self.learner_master.store(server.0, Ordering::Relaxed);
     }
 
-    /// -1 if this server was never connected (`observer_master_id`).
+    /// The id of the server that this one learns from; -1 if it was never connected
+    /// (`observer_master_id`).
     pub fn learner_master(&self) -> i64 {
         self.learner_master.load(Ordering::Relaxed)
     }

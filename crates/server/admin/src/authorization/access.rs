@@ -42,11 +42,11 @@ pub struct Access {
     interface: Interface,
     ids: Arc<[Id]>,
     digest: Option<Arc<[u8]>>,
-    /// Why it was an administrator when the request began.
+    /// Why the caller was an administrator when the request began.
     grant: Option<Grant>,
 }
 
-/// What the gate uses.
+/// The steps by which the gate identifies and authorizes a caller.
 impl Access {
     /// The caller without its credentials.
     pub(super) fn anonymous(
@@ -137,7 +137,7 @@ impl Access {
         self.server.authenticate(self.principal())
     }
 
-    /// Decides by the present ACL of `/`, and logs nothing.
+    /// Decides by the present ACL of `/` whether the caller has a capability, and logs nothing.
     pub(crate) fn authorize(&self, capability: Capability) -> Result<Grant, Denial> {
         self.server.authorize(self.principal(), capability, self.interface)
     }
@@ -221,7 +221,8 @@ impl Access {
         self.server.status().is_serving() && !self.server.status().is_read_only()
     }
 
-    /// For work that begins after a wait, during which the route's capability may have been lost.
+    /// Checks a capability again, for work that begins after a wait, during which the route's
+    /// capability may have been lost.
     pub(crate) fn require(&self, capability: Capability) -> Result<(), RouteError> {
         self.authorize(capability)
             .map(drop)
@@ -233,7 +234,7 @@ impl Access {
         self.server.config()
     }
 
-    /// The most that a request to this server may have.
+    /// The size limit of a request to this server (`jute.maxbuffer`).
     pub fn request_max_bytes(&self) -> usize {
         self.server.history().files().limits.max_buffer_bytes
     }
@@ -243,7 +244,7 @@ impl Access {
         self.server.admin_port()
     }
 
-    /// All members, or the standalone server. It blocks.
+    /// The client ports of all members, or of the standalone server. It blocks.
     pub fn member_ports(&self) -> Vec<MemberPort> {
         self.server.member_ports()
     }
@@ -251,7 +252,7 @@ impl Access {
     /// The load on this server, for an administrator. It blocks.
     ///
     /// # Errors
-    /// The response.
+    /// The response that refuses the request.
     pub fn load_report(&self, query: &Query) -> Result<Report, RouteError> {
         self.require(Capability::Observe).map(|()| self.server.load_report(query))
     }
@@ -259,7 +260,7 @@ impl Access {
     /// Sets this server's threshold of slow requests, for an administrator.
     ///
     /// # Errors
-    /// The response.
+    /// The response that refuses the request.
     pub fn set_slow_threshold(&self, threshold_ms: u32) -> Result<Action, RouteError> {
         self.require(Capability::Operate)?;
         self.server.set_slow_threshold(threshold_ms);
@@ -269,7 +270,7 @@ impl Access {
     /// The unfiltered history and the directory of its snapshots, for an administrator.
     ///
     /// # Errors
-    /// The response.
+    /// The response that refuses the request.
     pub fn history(&self) -> Result<(&Arc<History>, &Path), RouteError> {
         self.require(Capability::Restore)?;
         changes::require_enabled(&self.server).map_err(|error| error.with("code", "disabled"))?;

@@ -14,7 +14,8 @@ use tls::rustls::pki_types::UnixTime;
 
 use crate::context::Caller;
 
-/// Far more than any real credentials, and far less than a request to the leader may carry.
+/// The size limit of credentials: far more than any real ones, and far less than a request to the
+/// leader may carry.
 const CREDENTIALS_MAX_BYTES: usize = 4096;
 /// The beginnings of the headers that proxies add.
 const PROXY_HEADERS: [&str; 10] = [
@@ -139,8 +140,9 @@ fn client_settings(server: &ServerHandle) -> Result<tls::Settings, tls::Error> {
     tls::Settings::read(tls::Family::Clients, |name| server.config().tls_setting(name))
 }
 
-/// HTTPS has validated the certificate against the quorum trust store. As in Java, it is an
-/// identity only if the client trust store accepts it, too.
+/// The identities of the caller's certificate. HTTPS has validated the certificate against the
+/// quorum trust store. As in Java, it is an identity only if the client trust store accepts it,
+/// too.
 fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, CertificateError> {
     let x509 = server.rules().x509.as_ref().ok_or(CertificateError::NoProvider)?;
     let (own, issuers) = caller.certificates.split_first().ok_or(CertificateError::Missing)?;

@@ -15,7 +15,7 @@ use super::access::Access;
 /// The tree is unlocked after this many ephemerals, or after this time.
 const SLICE_NODES: usize = 2048;
 const SLICE_TIME: Duration = Duration::from_micros(200);
-/// A parent in a page, without its path.
+/// The memory of a parent in a page, without its path.
 const PARENT_BYTES: usize = 96;
 
 /// The czxid and the path, whose order is the same on every server.
@@ -27,7 +27,7 @@ struct Page<'a> {
     parents: BTreeSet<Parent>,
     bytes: usize,
     max_bytes: usize,
-    /// The oldest that did not fit.
+    /// The oldest parent that did not fit.
     next: Option<Parent>,
 }
 
@@ -56,7 +56,8 @@ impl Access {
         tree.find(path).is_some_and(|id| tree.child_ids(id).take(oldest).any(is_ephemeral))
     }
 
-    /// Returns where to go on.
+    /// Adds parents to the page under one lock of the tree. Returns where to go on; `None` at the
+    /// end.
     fn scan_slice(
         &self,
         top: &str,

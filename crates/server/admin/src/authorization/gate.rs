@@ -34,13 +34,13 @@ pub(crate) struct Gate {
 /// As an extension of a response: what the timeline says of the request, instead of its parameters.
 #[derive(Debug, Clone)]
 pub enum Action {
-    /// Nothing, as for a dry run.
+    /// The timeline gets no event, as for a dry run.
     None,
-    /// These details.
+    /// The timeline gets an event with these details.
     Done(String),
 }
 
-/// The layer of all routes.
+/// The middleware of all routes: finds a route's declaration, and enforces it.
 pub(crate) async fn guard(
     State(gate): State<Gate>,
     path: MatchedPath,
@@ -126,9 +126,9 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
         match action {
             Some(Action::None) => {}
             Some(Action::Done(details)) => log.changed(attempt, Some(details)),
-            // A continuous backup repeats these.
+            // A continuous backup repeats these requests, which would flood the timeline.
             None if matches!(operation, "backupStatus" | "backupLog" | "backupReport") => {}
-            // These write through the client port, which knows what they change.
+            // These routes write through the client port, which records the change itself.
             None if matches!(operation, "limits" | "access") => {}
             None => log.changed(attempt, uri.query()),
         }
@@ -137,7 +137,7 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     Ok(response.map(|body| with_guard(with_check(body, check), reserved)))
 }
 
-/// Everything but the capability.
+/// Checks the browser's origin, the credentials and the required login, but no capability.
 async fn admit(
     access: &mut Access,
     requirement: Requirement,
@@ -156,7 +156,7 @@ async fn admit(
         return Ok(());
     }
     match access.sign_in(caller, headers) {
-        // It may be meant for a proxy.
+        // An unusable `Authorization` header may be meant for a proxy.
         Err(_) if matches!(requirement, Requirement::Anyone | Requirement::Authenticated) => {}
         result => result?,
     }
@@ -177,7 +177,8 @@ async fn admit(
     }
 }
 
-/// A download is long, and ends when its caller loses the capability.
+/// Checks the capability before each part of a download, which is long and must end when its caller
+/// loses the capability.
 fn recheck(access: &Access, capability: Capability, operation: &'static str) -> io::Result<()> {
     if capability != Capability::Backup {
         return Ok(());

@@ -9,15 +9,16 @@ use rbac::Capability;
 /// What a route requires of its caller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Requirement {
-    /// Nothing, even where authentication is required. Credentials are ignored.
+    /// The route is open, even where authentication is required. Credentials are ignored.
     Public,
-    /// The same, but usable credentials count: an administrator gets more memory.
+    /// The route is open, but usable credentials count: an administrator gets more memory.
     Anyone,
-    /// Nothing, but credentials must be well-formed. It tells callers who they are.
+    /// The route is open, but credentials must be well-formed. It tells callers who they are.
     SignIn,
     /// The authentication that the server requires of clients, if any.
     Authenticated,
-    /// The same with well-formed credentials, for which node ACLs then decide.
+    /// The authentication that the server requires of clients, and well-formed credentials. Node
+    /// ACLs then decide.
     Client,
     /// A capability, with the name of the operation in the log and the audit log.
     Capability(Capability, &'static str),
@@ -26,7 +27,7 @@ pub enum Requirement {
 /// One method of one route.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Declaration {
-    /// GET includes HEAD.
+    /// The HTTP method. GET includes HEAD.
     pub method: Method,
     /// The pattern, as the router has it.
     pub path: String,
@@ -79,12 +80,12 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
 }
 
 impl<S> Routes<S> {
-    /// What is served.
+    /// The router with the handlers.
     pub fn router(&self) -> &Router<S> {
         &self.router
     }
 
-    /// What has been declared.
+    /// Each route with its requirement.
     pub fn declarations(&self) -> &[Declaration] {
         &self.declarations
     }

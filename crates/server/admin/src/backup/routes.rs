@@ -41,7 +41,8 @@ use crate::http::stream::StreamWriter;
 
 const BINARY: &str = "application/octet-stream";
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(50);
-/// Well below the read timeout of the commands.
+/// How often an empty frame is sent while a snapshot is written: well below the read timeout of the
+/// commands.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Deserialize)]
@@ -52,7 +53,8 @@ struct Parameters {
     follow: bool,
     /// Asks whether this session is connected here.
     session: Option<i64>,
-    /// In ms: asks for the position at this time, or reports it.
+    /// A time in ms since 1970. `status` gives the position at it, and `report` has stored all
+    /// before it.
     time: Option<i64>,
     /// Lists only the snapshots from which the log has no gap, for which all of it is read.
     #[serde(default)]

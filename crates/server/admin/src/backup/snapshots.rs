@@ -23,7 +23,7 @@ pub(crate) struct BackupSnapshots(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    /// The last one that was written for a backup.
+    /// The last snapshot that was written for a backup.
     written: Option<NamedFile>,
     cooldown_until: Option<Instant>,
 }
@@ -55,7 +55,7 @@ impl BackupSnapshots {
         let applied = server.history().applied()?;
         let is_cooling = state.cooldown_until.is_some_and(|until| Instant::now() < until);
         let newest = list(server)?.pop();
-        // One that this process has not written may be fuzzy or damaged.
+        // A snapshot that this process has not written may be fuzzy or damaged.
         let is_current = |file: &NamedFile| {
             file.zxid == applied && server.last_written_snapshot() == Some(file.zxid)
         };
@@ -110,12 +110,12 @@ fn is_redundant(server: &ServerHandle, files: &[NamedFile], file: &NamedFile) ->
         && storage.snap_size_limit_bytes.is_none_or(|limit| log_bytes < limit / 2)
 }
 
-/// Whether fewer than `transactions` lie between the two. Across an election, zxids do not tell.
+/// Whether fewer than `transactions` lie between two zxids. Across an election, zxids do not tell.
 fn is_within(from: Zxid, to: Zxid, transactions: u32) -> bool {
     from.epoch() == to.epoch() && to.counter() - from.counter() < transactions
 }
 
-/// Oldest first.
+/// The server's valid snapshots, oldest first.
 pub(crate) fn list(server: &ServerHandle) -> Result<Vec<NamedFile>, storage::Error> {
     let list = || valid_snapshots(&OsVfs, server.snap_dir());
     // A purge may remove a file between the listing and its check.

@@ -70,7 +70,7 @@ impl<'a> Encoder<'a> {
         out.write_all(if self.options.is_event_stream { b"\n\n" } else { b"\n" })
     }
 
-    /// A plain consumer gets nothing but changes.
+    /// Reports the feed's position. A plain consumer gets nothing but changes.
     pub(super) fn progress(
         &mut self,
         position: Position,
@@ -95,7 +95,7 @@ impl<'a> Encoder<'a> {
         }
     }
 
-    /// Changes before `position` were left out.
+    /// Tells the consumer that changes before `position` were left out.
     pub(super) fn skipped(
         &mut self,
         position: Position,

@@ -1,4 +1,4 @@
-//! Produces one feed, on its own thread.
+//! Produces one change feed, on its own thread.
 
 use std::io::Write;
 use std::thread;
@@ -34,14 +34,14 @@ struct Feed<'a> {
     deletes: &'a RecursiveDeletes,
     filter: Filter<'a>,
     options: &'a Options,
-    /// `None` if the options let the recording go on for minutes.
+    /// Keeps the core recording changes; `None` if the options let the recording go on for minutes.
     recording: Option<Recording>,
     start: Position,
     /// The last transaction to read.
     limit: Zxid,
-    /// After the last change to send. It need not be that of a transaction.
+    /// The position after the last change to send. It need not be that of a transaction.
     end: Position,
-    /// Sent before the first change.
+    /// The node's initial version, which is sent before the first change.
     initial: Option<Initial>,
     has_begun: bool,
     /// The position of the last progress line, and what identifies it.
@@ -126,7 +126,8 @@ pub(super) fn run(
     }
 }
 
-/// A caller who may not see the writers may not search for one either.
+/// Whether the feed names the writer of each change. A caller who may not see the writers may not
+/// search for one either.
 fn shows_writers(access: &Access, options: &Options) -> Result<bool, RouteError> {
     match options.user {
         Some(_) => access.require(Capability::Observe).map(|()| true),
@@ -209,7 +210,8 @@ impl Feed<'_> {
         }
     }
 
-    /// Going on would move the consumer's position past changes that a new login shows.
+    /// Ends the feed if its login is outdated. Going on would move the consumer's position past
+    /// changes that a new login shows.
     fn check_login(&self) -> Result<(), RouteError> {
         let text = "the user's password has changed or expired; resume with the present one";
         if self.consumer.server.rules().has_outdated_login(self.consumer.ids) {

@@ -9,7 +9,7 @@ use server::control::ServerHandle;
 
 use super::options::Options;
 
-/// Who has asked for what.
+/// The caller of a feed, with its identities and options.
 #[derive(Clone, Copy)]
 pub(super) struct Consumer<'a> {
     pub(super) server: &'a ServerHandle,
@@ -20,14 +20,14 @@ pub(super) struct Consumer<'a> {
     pub(super) until: Option<Position>,
 }
 
-/// Judges changes in their order.
+/// Decides which changes a consumer is sent. It must be asked in the order of the changes.
 pub(super) struct Filter<'a> {
     consumer: Consumer<'a>,
     revocations: Revocations<'a>,
 }
 
 impl<'a> Consumer<'a> {
-    /// For the changes after the transaction `after`.
+    /// A filter for the changes after the transaction `after`.
     pub(super) fn filter(self, after: Zxid) -> Result<Filter<'a>, Error> {
         let Consumer { server, ids, options, account, .. } = self;
         let may_read =
@@ -56,7 +56,8 @@ impl<'a> Consumer<'a> {
 }
 
 impl Filter<'_> {
-    /// To be asked just before a change is sent: writing the one before may have taken minutes.
+    /// Whether to send a change. Ask just before sending it: writing the one before may have taken
+    /// minutes.
     pub(super) fn shows(&mut self, after: Position, change: &Change) -> Result<bool, Error> {
         let Consumer { options, until, .. } = self.consumer;
         let is_by = |user: &str| change.writer.as_ref().is_some_and(|writer| writer.is_named(user));
@@ -67,7 +68,8 @@ impl Filter<'_> {
         Ok(is_wanted && after.precedes(change) && self.may_read(change)?)
     }
 
-    /// For a version from a snapshot, which may be older than the position of the filter.
+    /// Whether to send a version from a snapshot, which may be older than the position of the
+    /// filter.
     pub(super) fn shows_initial(&mut self, write: &Change) -> Result<bool, Error> {
         let Consumer { server, ids, options, .. } = self.consumer;
         let is_readable =

@@ -12,7 +12,7 @@ use crate::http::stream::StreamWriter;
 
 /// How many transactions are searched, one after the other, before the whole history is.
 const DISTANCES: [u32; 2] = [4000, 200_000];
-/// For a log that lags behind the quorum.
+/// How long a search waits for a log that lags behind the quorum.
 const LOG_WAIT: Duration = Duration::from_millis(500);
 
 /// A search of the history up to `applied`.
@@ -50,7 +50,7 @@ impl Search<'_> {
         Ok(self.page_after(since, end, count)?.0)
     }
 
-    /// Also returns whether older changes make no difference to it.
+    /// The last `count` lines after `from`, and whether older changes make no difference to it.
     fn page_after(&self, from: Position, end: Zxid, count: usize) -> Result<(Page, bool), Error> {
         let mut page = Page::after(from, self.consumer);
         if self.consumer.options.groups_deletes && self.consumer.options.is_recursive {

@@ -18,7 +18,7 @@ pub(super) struct Options {
     pub(super) since: Since,
     /// The last change to send.
     pub(super) until: Option<Since>,
-    /// Empty for all.
+    /// The types of change to send; empty for all.
     pub(super) types: Vec<&'static str>,
     /// A name, identity or address of the writer.
     pub(super) user: Option<String>,
@@ -31,7 +31,7 @@ pub(super) struct Options {
     /// Begin with the node as the oldest history has it.
     pub(super) with_initial: bool,
     pub(super) is_event_stream: bool,
-    /// Send only this many, the newest.
+    /// Send only this many of the newest changes.
     pub(super) last: Option<usize>,
     /// Above this many changes a second, skip to the present.
     pub(super) rate: Option<usize>,
@@ -44,9 +44,9 @@ pub(super) struct Options {
 pub(super) enum Since {
     Oldest,
     Now,
-    /// With the time of its transaction or an earlier one, if the consumer knows it.
+    /// A position, with the time of its transaction or an earlier one, if the consumer knows it.
     Position(Position, Option<Stamp>),
-    /// In ms since 1970.
+    /// A time in ms since 1970.
     Time(i64),
 }
 

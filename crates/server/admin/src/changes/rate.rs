@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use proto::Zxid;
 
 pub(super) const WINDOW: Duration = Duration::from_secs(1);
-/// The core records every transaction for a feed, also those outside its subtree.
+/// The most transactions in a window. The core records every transaction for a feed, also those
+/// outside its subtree.
 const TXNS_MAX: i64 = 3000;
 
 /// What a feed has sent and read in the current window.
@@ -27,7 +28,7 @@ impl Rate {
         self.changes <= self.changes_max
     }
 
-    /// To be called after each read.
+    /// Whether the feed must skip to the present. Call it after each read.
     pub(super) fn is_exceeded(&mut self, position: Zxid) -> bool {
         let txns = i64::from(position.counter()) - i64::from(self.began_at.counter());
         let is_exceeded = self.changes > self.changes_max || txns > TXNS_MAX;

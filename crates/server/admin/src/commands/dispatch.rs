@@ -20,7 +20,7 @@ use crate::context::Admin;
 
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
 
-/// Everything below `admin.commandURL`.
+/// Answers every request below `admin.commandURL`.
 pub(crate) async fn command(State(admin): State<Arc<Admin>>, request: Request) -> Response {
     let prefix = &admin.server.config().admin.command_url;
     let name = match request.uri().path().strip_prefix(prefix.trim_end_matches('/')) {

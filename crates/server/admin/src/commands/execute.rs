@@ -55,7 +55,8 @@ fn query(request: &Request) -> BTreeMap<String, String> {
     query
 }
 
-/// The text is made on the command's thread too, because a long one would delay the probes.
+/// Runs a command on a thread of the pool. Its text is made there too, because a long one would
+/// delay the probes.
 async fn run_handler(
     admin: &Admin,
     access: &Access,

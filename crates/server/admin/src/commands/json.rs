@@ -1,3 +1,5 @@
+//! JSON in the layout of Java's admin server, with its fields in a fixed order.
+
 use std::fmt::{self, Write};
 
 use server::control::Number;

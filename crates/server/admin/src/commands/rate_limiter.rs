@@ -1,3 +1,5 @@
+//! Limits how often the commands `snapshot` and `restore` run.
+
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 

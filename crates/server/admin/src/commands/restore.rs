@@ -21,7 +21,8 @@ use crate::http::body::{Upload, feed};
 
 /// How many chunks of an upload are buffered.
 const UPLOAD_CHUNKS: usize = 16;
-/// Java replaces the tree of one member, which then diverges from the others.
+/// The refusal in an ensemble. Java replaces the tree of one member, which then diverges from the
+/// others.
 const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all its members; on each, \
                                move version-2 out of dataDir and dataLogDir, and run `oxkeeper \
                                restore`, or put the snapshot into a new version-2 in dataDir as \

@@ -19,7 +19,8 @@ pub(super) type ListingHandler = fn(&CommandRequest<'_>, &mut Reservation) -> se
 pub(super) enum Action {
     /// Returns JSON fields. A field `error` replaces the default one.
     Fields(fn(&CommandRequest<'_>) -> Fields),
-    /// The same, for an answer that grows with the number of clients, watches or ephemerals.
+    /// Returns JSON fields, and reserves memory for an answer that grows with the number of
+    /// clients, watches or ephemerals.
     Listing(ListingHandler),
     /// Takes a small body.
     Post(PostHandler),

@@ -43,7 +43,8 @@ static ASSETS: [Asset; 5] = [
     asset!("icon.svg", "image/svg+xml"),
 ];
 
-/// Redirects are relative, so that they work below a proxy's prefix.
+/// The routes of the console's files. Redirects are relative, so that they work below a proxy's
+/// prefix.
 pub(super) fn routes(has_free_root: bool) -> Routes<Arc<Admin>> {
     let redirect = async || Redirect::temporary("console/");
     let routes = Routes::default()

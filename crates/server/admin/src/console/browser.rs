@@ -54,13 +54,15 @@ pub(super) fn check_origin(server: &ServerHandle, headers: &HeaderMap) -> Result
     Err(RouteError::new(StatusCode::FORBIDDEN, text).with("code", "bad_origin"))
 }
 
-/// For a change through any route. Programs may call those outside the API by any name.
+/// Checks origin and host of a request that changes something, on any route. Programs may call
+/// those outside the API by any name.
 pub(crate) fn check_change(server: &ServerHandle, headers: &HeaderMap) -> Result<(), RouteError> {
     check_origin(server, headers)?;
     if headers.contains_key(ORIGIN) { check_host(server, headers) } else { Ok(()) }
 }
 
-/// For a read of nodes through any route. Programs may call those outside the API by any name.
+/// Checks the host of a browser's request that reads nodes, on any route. Programs may call those
+/// outside the API by any name.
 pub(crate) fn check_read(server: &ServerHandle, headers: &HeaderMap) -> Result<(), RouteError> {
     // A page cannot remove the first header, nor add the second. Node.js sends both; a browser
     // sends the second only to a server whose name it has verified.
@@ -92,7 +94,7 @@ fn listed(server: &ServerHandle) -> impl Iterator<Item = &str> {
     server.config().admin.console.hosts.iter().map(String::as_str)
 }
 
-/// `name` is in lower case.
+/// Whether a host name, given in lower case, matches a name or a pattern such as `*.example.com`.
 fn matches(pattern: &str, name: &str) -> bool {
     let pattern = pattern.trim_end_matches('.').to_ascii_lowercase();
     match pattern.strip_prefix('*') {

@@ -17,7 +17,7 @@ use crate::authorization::access::Access;
 use crate::context::Admin;
 use crate::http::route_error::RouteError;
 
-/// A point while the answer is built.
+/// The memory of a point while the answer is built.
 const POINT_BYTES: usize = 1200;
 
 #[derive(Deserialize)]

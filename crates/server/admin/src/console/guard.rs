@@ -28,10 +28,11 @@ const HEADERS: [(&str, &str); 6] = [
     ("cross-origin-opener-policy", "same-origin"),
     ("cross-origin-resource-policy", "same-origin"),
 ];
-/// An error may quote a path twice.
+/// The size limit of an error's body, which may quote a long path twice.
 const ERROR_MAX_BYTES: usize = 16 << 20;
 
-/// For files and API alike. The other routes of the admin port pass unchanged.
+/// The middleware of the console's files and API. The other routes of the admin port pass
+/// unchanged.
 pub(crate) async fn guard(
     State(admin): State<Arc<Admin>>,
     path: MatchedPath,
@@ -58,7 +59,8 @@ pub(crate) async fn guard(
     response
 }
 
-/// In read-only mode, no handler of a method that changes anything is reached.
+/// Checks the console's mode and the request's origin. In read-only mode, no handler of a method
+/// that changes anything is reached.
 fn admit(server: &ServerHandle, is_api: bool, request: &Request) -> Result<(), RouteError> {
     let mode = server.config().admin.console.mode;
     if mode == ConsoleMode::Off {

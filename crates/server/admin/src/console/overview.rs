@@ -22,7 +22,7 @@ const AGE_MAX: Duration = Duration::from_secs(1);
 pub(crate) struct Overview(Arc<Mutex<Option<(Instant, Value)>>>);
 
 impl Overview {
-    /// After a change that its caller expects to see.
+    /// Drops the shared answer, after a change that its caller expects to see.
     pub(crate) async fn forget(&self) {
         *self.0.lock().await = None;
     }

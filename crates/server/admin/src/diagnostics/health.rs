@@ -1,3 +1,5 @@
+//! `GET /livez` and `GET /readyz`: the probes for orchestrators and load balancers.
+
 use std::sync::Arc;
 
 use axum::extract::State;

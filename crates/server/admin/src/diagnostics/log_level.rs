@@ -1,3 +1,5 @@
+//! `GET /log_level` and `PUT /log_level`.
+
 use axum::Extension;
 use axum::body::{Body, to_bytes};
 use axum::http::StatusCode;

@@ -1,3 +1,5 @@
+//! `GET /top_paths`: the paths that are read and written most.
+
 use std::sync::Arc;
 
 use axum::extract::State;

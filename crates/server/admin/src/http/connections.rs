@@ -12,7 +12,8 @@ use tokio::sync::oneshot;
 use tracing::warn;
 
 pub(crate) struct Connections {
-    /// Pinned connections do not count; those who pin them have limits of their own.
+    /// The limit of connections. Pinned connections do not count; those who pin them have limits of
+    /// their own.
     max: usize,
     table: Arc<Mutex<Table>>,
     log: LogRateLimiter,
@@ -21,7 +22,7 @@ pub(crate) struct Connections {
 #[derive(Default)]
 struct Table {
     entries: HashMap<u64, Entry>,
-    /// Gives ids, and the order of use.
+    /// A counter that gives connections their ids, and orders their uses.
     counter: u64,
 }
 

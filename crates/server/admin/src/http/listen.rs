@@ -41,7 +41,8 @@ const BUFFER_MAX_BYTES: usize = 80 << 10;
 const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 /// A client that reads nothing of a response for this long is disconnected.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(300);
-/// More than the slots of [`Admin`] admit together, so that no kind of work waits for another.
+/// The size of the thread pool: more than the slots of [`Admin`] admit together, so that no kind of
+/// work waits for another.
 const COMMAND_THREADS_MAX: usize = 32;
 /// The idle timeout of a command thread.
 const COMMAND_THREAD_IDLE: Duration = Duration::from_secs(5);
@@ -227,7 +228,7 @@ impl Endpoint {
     }
 
     async fn serve(self, conn: HttpConn, caller: Caller) {
-        // It applies before a request's head is complete, and within its body.
+        // The idle timeout applies before a request's head is complete, and within its body.
         let idle = u64::try_from(self.server.config().admin.idle_timeout_ms).ok();
         let idle = idle.filter(|idle_ms| *idle_ms > 0).map(Duration::from_millis);
         let begin_request = move |request: Request| async move {

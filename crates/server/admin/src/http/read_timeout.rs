@@ -9,7 +9,7 @@ use axum::body::{Body, Bytes};
 use http_body::{Frame, SizeHint};
 use tokio::time::{Instant, Sleep, sleep};
 
-/// A slower body uses its time up.
+/// A body that arrives more slowly than this uses up its allowance of time.
 const BYTES_PER_SECOND_MIN: u32 = 16 << 10;
 
 /// A body that has an allowance of time. Waiting for it uses that up, and bytes refill it.

@@ -79,7 +79,7 @@ impl Slots {
         .await
     }
 
-    /// As [`Slots::run_blocking`], for a JSON route.
+    /// Runs `work` on a thread of the pool, and responds with its JSON or its error.
     pub(crate) async fn answer(
         &self,
         access: &Access,
@@ -107,7 +107,8 @@ impl Slots {
         Slot { _permits: [own, slot].map(|permit| permit.expect("no semaphore is ever closed")) }
     }
 
-    /// It exists while the holder has a slot or waits for one.
+    /// The semaphore that bounds one holder. It exists while the holder has a slot or waits for
+    /// one.
     fn allowance(&self, holder: Holder) -> Arc<Semaphore> {
         let mut by_holder = self.by_holder.lock().unwrap_or_else(PoisonError::into_inner);
         by_holder.get(&holder).and_then(Weak::upgrade).unwrap_or_else(|| {

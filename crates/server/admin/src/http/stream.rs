@@ -24,19 +24,19 @@ use crate::authorization::access::Access;
 const CHUNK_BYTES: usize = 64 << 10;
 /// How many chunks wait for the connection.
 const CHUNKS_QUEUED: usize = 2;
-/// The thread of a response, and the chunks between it and the socket.
+/// The memory of a response: its thread, and the chunks between it and the socket.
 const BUFFER_BYTES: usize = 512 << 10;
 
 /// A limited number of streamed responses.
 pub(crate) struct Streams {
-    /// What they are, in the plural.
+    /// What an error calls these responses, in the plural.
     name: &'static str,
     slots: Slots,
 }
 
 /// The producer's end of a response.
 pub(crate) struct StreamWriter {
-    /// `None` once the response has begun.
+    /// Where to send the head, with the body that follows it; `None` once the response has begun.
     head: Option<(oneshot::Sender<Response>, StreamBody)>,
     chunks: mpsc::Sender<Option<Bytes>>,
     buffer: Vec<u8>,

@@ -23,7 +23,7 @@ const TLS_HANDSHAKE: u8 = 0x16;
 pub(super) enum Transport {
     Plain,
     Secure(HttpsKeys),
-    /// Detected from the first byte.
+    /// HTTP or HTTPS, detected from the first byte.
     Either(HttpsKeys),
 }
 
@@ -38,7 +38,8 @@ pub(super) struct HttpsKeys {
 }
 
 impl HttpsKeys {
-    /// `port` names it in the log and in the metric.
+    /// Loads the keys, and starts watching their files. `port` is their name in the log and in the
+    /// metric.
     pub(crate) fn load(port: &'static str, settings: Settings) -> Result<Self, tls::Error> {
         let keys = Arc::new(ServerKeys::reloadable(settings)?);
         let is_open = Arc::new(());

@@ -11,7 +11,7 @@ use super::server_bean;
 
 pub(super) type Attributes = Vec<(&'static str, Value)>;
 
-/// Gives them to `put` one at a time, because there is one for each connection.
+/// Gives the beans to `put` one at a time, because there is one for each connection.
 pub(super) fn each(server: &ServerHandle, put: &mut dyn FnMut(Bean)) {
     let mut put = |path: &[&str], attributes| {
         let property = |(at, name): (usize, &&str)| (format!("name{at}"), (*name).to_owned());

@@ -22,12 +22,13 @@ use super::context::Admin;
 pub(super) struct Exporter {
     pub agent: Agent,
     naming: Naming,
-    /// With the time of its file. As in the agent, an edit counts at the next scrape.
+    /// The rules, with the modification time of their file. As in the agent, an edit counts at the
+    /// next scrape.
     rules: Mutex<(Option<SystemTime>, Arc<Rules>)>,
 }
 
 impl Exporter {
-    /// One for each usable `-javaagent` flag. The others are logged.
+    /// An exporter for each usable `-javaagent` flag. The others are logged.
     pub fn all(config: &Config) -> Vec<Arc<Self>> {
         let load = |option: &String| {
             let Some(agent) = Agent::parse(option) else {

@@ -149,7 +149,8 @@ fn require_ensemble(server: &ServerHandle) -> Result<(), RouteError> {
     server.config().is_distributed().then_some(()).ok_or_else(standalone)
 }
 
-/// 503 says that the caller should look at the list and try again.
+/// The response to a failed reconfiguration. 503 says that the caller should look at the list and
+/// try again.
 fn refusal(code: ErrorCode) -> RouteError {
     let (status, text) = match code {
         ErrorCode::NoAuth => (

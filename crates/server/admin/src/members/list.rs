@@ -56,7 +56,8 @@ pub(crate) fn describe(server: &ServerHandle, detail: Detail) -> Value {
     })
 }
 
-/// `None` without a quorum, or if it depends on an oracle or on a voter whose state is unknown.
+/// How many more voters may fail. `None` without a quorum, or if it depends on an oracle or on a
+/// voter whose state is unknown.
 fn tolerated_failures(
     list: &Membership,
     reports: &BTreeMap<ServerId, MemberReport>,

@@ -22,24 +22,24 @@ const WINDOW: Duration = Duration::from_secs(60);
 const REPEATS_MAX: u32 = 10;
 const LINES_PER_ADDRESS_MAX: u32 = 200;
 const LINES_MAX: u32 = 2000;
-/// A caller chooses its user name.
+/// A caller chooses its user name, so the log cuts it to this length.
 const TEXT_MAX_CHARS: usize = 200;
-/// A reason may quote a header.
+/// The reason of a refusal may quote a header, so the log cuts it to this length.
 const REASON_MAX_CHARS: usize = 400;
 
 /// A request that needs a capability.
 #[derive(Debug, Clone, Copy)]
 pub struct Attempt<'a> {
     pub caller: Principal<'a>,
-    /// On the client port.
+    /// The caller's session, for a request on the client port.
     pub session: Option<SessionId>,
     pub capability: Capability,
-    /// Its name in the audit log.
+    /// The name of the operation in the audit log.
     pub operation: &'static str,
     pub znode: Option<&'static str>,
 }
 
-/// Writes the lines. The audit log gets every one.
+/// Logs the uses and refusals of capabilities, at a limited rate. The audit log gets every one.
 #[derive(Debug)]
 pub struct AccessLog {
     rules: Arc<Rules>,
@@ -65,7 +65,7 @@ impl AccessLog {
     pub fn granted(&self, attempt: Attempt<'_>, grant: Grant) {
         let access = &self.rules.access;
         let Attempt { caller, capability, .. } = attempt;
-        // Reading the record needs that capability, and must not add to it.
+        // Reading the list of refusals needs `Administer`, and must not add to that list.
         let is_dry_run =
             access.is_active() && !access.is_enabled() && capability != Capability::Administer;
         if is_dry_run

@@ -17,7 +17,7 @@ use crate::status::Status;
 
 /// The limit of each kind of remembered result.
 const RESULTS_MAX: usize = 20_000;
-/// Further addresses wait outside the queue.
+/// The most logins that wait for a hash. Further addresses wait outside the queue.
 const QUEUE_MAX: usize = 1000;
 /// How often an idle thread checks whether the server stops.
 const IDLE_CHECK: Duration = Duration::from_secs(1);
@@ -25,13 +25,13 @@ const IDLE_CHECK: Duration = Duration::from_secs(1);
 /// How often a caller asks again after [`Verdict::Pending`].
 pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// What a login is worth.
+/// The result of comparing a login with the stored passwords.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
     /// There is no user of this name.
     NoUser,
     Pending,
-    /// With the identity that the connection gets.
+    /// The password is right, and the connection gets this identity.
     Right(Id),
     Wrong,
 }
@@ -46,10 +46,11 @@ pub(crate) struct PasswordChecks {
 
 #[derive(Debug, Default)]
 struct State {
-    /// The first is being hashed.
+    /// The logins that wait for a hash. The first is being hashed.
     queue: VecDeque<(Source, Login, Password)>,
     busy: HashSet<Source, RandomState>,
-    /// A password has one right login, so all others are then known to be wrong.
+    /// The right login of each password, once it was seen. There is only one, so all others are
+    /// then known to be wrong.
     right: HashMap<Salt, Login, RandomState>,
     wrong: HashSet<(Salt, Login), RandomState>,
 }
@@ -78,7 +79,7 @@ impl State {
 }
 
 impl PasswordChecks {
-    /// It never waits for a hash.
+    /// Returns the remembered verdict on a login, or queues the login. It never waits for a hash.
     pub(crate) fn check(&self, table: &Table, login: &Login, source: Source) -> Verdict {
         let Some(passwords) = table.passwords(login.user()) else { return Verdict::NoUser };
         let source = source.of_user(login.user());
@@ -96,7 +97,7 @@ impl PasswordChecks {
             }
             return Verdict::Pending;
         }
-        // The newest expires last.
+        // Of several right passwords the newest is taken, because it expires last.
         let right = passwords.iter().rfind(|password| state.result(login, password) == Some(true));
         right.map_or(Verdict::Wrong, |password| Verdict::Right(password.id(login.user())))
     }
@@ -114,7 +115,7 @@ impl PasswordChecks {
         }
     }
 
-    /// False if the queue is empty.
+    /// Hashes the first login of the queue. Returns false if there is none.
     fn hash_next(&self) -> bool {
         let state = self.lock();
         let Some((source, login, password)) = state.queue.front().cloned() else { return false };

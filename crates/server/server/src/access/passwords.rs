@@ -17,7 +17,7 @@ use tracing::warn;
 use super::log::Quoted;
 use super::principal::{Principal, Source};
 
-/// Typing errors cost nothing.
+/// This many failures cause no delay, so that typing errors cost nothing.
 const FREE_FAILURES: u32 = 3;
 /// The delay doubles with each further failure, between these bounds.
 const DELAY_MIN_US: i64 = 125_000;
@@ -28,7 +28,7 @@ const WAIT_MAX_US: i64 = 10_000_000;
 const FORGET_US: i64 = 300_000_000;
 /// How many wrong passwords of an address are recognized when they come again.
 const RECENT_MAX: usize = 8;
-/// Further addresses share one record.
+/// The most addresses with a record of their own. Further addresses share one record.
 const SOURCES_MAX: usize = 10_000;
 /// How often a full table is searched for outdated records.
 const SWEEP_INTERVAL_US: i64 = 1_000_000;
@@ -74,7 +74,8 @@ impl PasswordThrottle {
         self.attempt_from(caller.source(), caller.address, digest, is_right, now_us)
     }
 
-    /// The same for a stored user, whose attempts are counted apart.
+    /// Counts an attempt for a stored user, apart from the address's attempts for other users.
+    /// Returns when it may be answered.
     pub(crate) fn attempt_of_user(
         &self,
         caller: Principal<'_>,

@@ -56,7 +56,7 @@ pub enum Interface {
 /// The settings that decide capabilities, fixed at start.
 #[derive(Debug, Default)]
 pub(crate) struct Policy {
-    /// Without `skipACL`, under which every identity would count as named.
+    /// The server's rules without `skipACL`, under which every identity would count as named.
     rules: Rules,
     skips_acls: bool,
     is_super_user_only: bool,
@@ -65,7 +65,7 @@ pub(crate) struct Policy {
     requires_certificate: bool,
     is_backup_disabled: bool,
     is_restore_disabled: bool,
-    /// Made from the ACL that was seen last, because any client may have made that one long.
+    /// The last ACL of `/`, analyzed. It is cached, because any client may have made that ACL long.
     root: Mutex<Option<Arc<RootAcl>>>,
 }
 

@@ -20,7 +20,7 @@ impl Principal<'_> {
         self.ids.iter().any(|id| id.scheme() == "super")
     }
 
-    /// Without the address of a proxy.
+    /// The caller's identities, without the address of a proxy that it has come through.
     pub(crate) fn own_ids(&self) -> impl Iterator<Item = &Id> {
         self.ids.iter().filter(|id| id.scheme() != "ip" || self.origin != Origin::Proxy)
     }
@@ -73,7 +73,8 @@ pub struct Source {
 }
 
 impl Source {
-    /// Wrong passwords for one user must not keep out the other applications at an address.
+    /// The source for the logins of one user. Wrong passwords for one user must not keep out the
+    /// other applications at an address.
     pub(crate) fn of_user(self, name: &str) -> Self {
         Source { user: FixedState::default().hash_one(name), ..self }
     }

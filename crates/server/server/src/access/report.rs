@@ -17,7 +17,7 @@ pub(crate) fn is_report(path: &[u8]) -> bool {
     path == STATUS_NODE.as_bytes() || path.starts_with(EXPLAIN_PREFIX.as_bytes())
 }
 
-/// `None` for a user who does not exist.
+/// The status or the explanation that `path` asks for; `None` for a user who does not exist.
 pub(crate) fn report(path: &str, rules: &Rules, config: &Config, tree: &DataTree) -> Option<Value> {
     let Some(rest) = path.strip_prefix(EXPLAIN_PREFIX) else { return Some(status(rules, config)) };
     let (user, path) = rest.find('/').map_or((rest, "/"), |slash| rest.split_at(slash));
@@ -48,7 +48,8 @@ fn status(rules: &Rules, config: &Config) -> Value {
     })
 }
 
-/// A node that does not exist is taken to be open, as most are.
+/// What `user` may do at `path`, and why. A node that does not exist is taken to be open, as most
+/// are.
 fn explain(user: &str, path: &str, rules: &Rules, tree: &DataTree) -> Option<Value> {
     let table = rules.access.table();
     let ids = if user == ANONYMOUS { Vec::new() } else { ids_of(user, &table)? };
@@ -81,7 +82,7 @@ fn by_capability(path: &str, bit: i32, has: impl Fn(Capability) -> bool) -> Opti
     }
 }
 
-/// As if the user had logged in in all its ways.
+/// The identities of all passwords and aliases of a user; `None` if there is no such user.
 fn ids_of(user: &str, table: &Table) -> Option<Vec<Id>> {
     let of_alias = |alias: &Alias| match alias {
         Alias::Sasl(principal) => Id::new("sasl", principal),

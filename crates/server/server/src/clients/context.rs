@@ -26,7 +26,7 @@ use crate::shared::Shared;
 use crate::system::descriptors_max;
 
 pub(crate) struct Clients {
-    /// One for each I/O thread. The first thread accepts connections for all.
+    /// An inbox for each I/O thread. The first thread accepts connections for all.
     pub(super) inboxes: Vec<IoInbox>,
     /// Spreads quorum connections over the threads.
     next_reactor: AtomicUsize,

@@ -48,7 +48,7 @@ pub(crate) struct ServerInfo {
     pub(crate) snap_dir: PathBuf,
     /// `version-2` below dataLogDir, absolute.
     pub(crate) log_dir: PathBuf,
-    /// -1 for none, as Java shows it.
+    /// The number of the TLS client port; -1 for none, as Java shows it.
     pub(crate) secure_client_port: i32,
 }
 
@@ -273,7 +273,7 @@ impl ServerHandle {
         load_report(&self.shared, &self.clients, query)
     }
 
-    /// `None` if the core does not answer in time.
+    /// Runs `query` on the core and waits for it; `None` if the core does not answer in time.
     pub fn query_core<T: Send + 'static>(
         &self,
         query: impl FnOnce(&Peer) -> T + Send + 'static,
@@ -304,7 +304,7 @@ impl ServerHandle {
         }
     }
 
-    /// For the secure client ports of the other members.
+    /// The TLS configuration for asking the secure client ports of the other members.
     pub(crate) fn member_tls(&self) -> Result<Arc<ClientConfig>, tls::Error> {
         self.member_tls.get(self.config())
     }

@@ -1,3 +1,5 @@
+//! The version that a server reports.
+
 /// The version as clients, scripts and dashboards parse it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Version {

@@ -93,7 +93,8 @@ impl LearnerNames {
         self.lock().values_mut().for_each(|learner| learner.has_joined = false);
     }
 
-    /// Returns the value before.
+    /// Notes whether a learner has joined. Returns the earlier value; `None` for an unknown
+    /// learner.
     fn set_joined(&self, learner: LearnerId, has_joined: bool) -> Option<bool> {
         Some(std::mem::replace(&mut self.lock().get_mut(&learner)?.has_joined, has_joined))
     }

@@ -308,7 +308,8 @@ impl Links {
         }
     }
 
-    /// Closes without holding the lock, which the exiting threads may need to send.
+    /// Closes the connections of the role without holding its lock, which the exiting threads may
+    /// need to send.
     fn end_role(&self) {
         let role = std::mem::replace(&mut *self.role(), Role::None);
         match role {
@@ -397,7 +398,7 @@ impl QuorumSink for Links {
     }
 }
 
-/// `None` if both lists have the same servers.
+/// Describes a change of the server list; `None` if both lists have the same servers.
 fn change_text(before: &Membership, after: &Membership) -> Option<String> {
     let line = |list: &Membership, id| list.members.get(id).map(ToString::to_string);
     let changed = after.members.iter().filter(|(id, _)| line(before, *id) != line(after, *id));

@@ -62,7 +62,7 @@ pub(crate) struct Topology {
     /// The servers that `member recover` has removed. They are told so on the election port.
     former: BTreeMap<ServerId, Member>,
     configuration: Configuration,
-    /// `None` if reconfiguration is disabled.
+    /// The committed and the pending server list; `None` if reconfiguration is disabled.
     view: Option<View>,
     tls: Option<Arc<QuorumTls>>,
     sasl: Option<Arc<QuorumSasl>>,
@@ -247,7 +247,7 @@ impl Topology {
         masters.into_iter().map(|(_, master)| master).collect()
     }
 
-    /// `None` if the leader is not in the server list.
+    /// The settings for connecting to the leader; `None` if it is not in the server list.
     pub(crate) fn leader_link(
         &self,
         config: &Config,

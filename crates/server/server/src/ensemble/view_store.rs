@@ -30,7 +30,7 @@ impl ViewStore {
         let data_dir = config.data_dir.clone();
         let path = StoredList::path(&data_dir);
         let Some(list) = ensemble.stored_list.clone() else {
-            // It would be outdated when reconfiguration is enabled again.
+            // The stored list would be outdated when reconfiguration is enabled again.
             if let Err(error) = fs::remove_file(&path)
                 && error.kind() != ErrorKind::NotFound
             {
@@ -54,7 +54,8 @@ impl ViewStore {
         Some(ViewStore { me, data_dir, list, config_files })
     }
 
-    /// After a failure the server must acknowledge nothing until a repetition succeeds.
+    /// Stores the list. After a failure the server must acknowledge nothing until a repetition
+    /// succeeds.
     pub(crate) fn write(&mut self, view: &View) -> Result<(), storage::Error> {
         let pending = view.pending().map(|pending| pending.list().clone());
         let committed = view.committed().list();

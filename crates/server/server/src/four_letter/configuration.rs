@@ -1,3 +1,5 @@
+//! The four-letter word `conf`.
+
 use std::fmt::Write as _;
 
 use config::{Config, Membership, PeerAddress, Role};

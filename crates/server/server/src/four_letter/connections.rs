@@ -1,3 +1,5 @@
+//! The lists of connections in `cons` and `stat`.
+
 use crate::clients::ConnInfo;
 
 /// The answer of `cons`.

@@ -1,3 +1,5 @@
+//! The four-letter word `mntr`.
+
 use crate::control::ServerHandle;
 
 /// The answer of `mntr`.

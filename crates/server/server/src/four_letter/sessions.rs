@@ -1,3 +1,5 @@
+//! The four-letter word `dump`.
+
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 

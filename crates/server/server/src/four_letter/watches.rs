@@ -1,3 +1,5 @@
+//! The four-letter words `wchs`, `wchc` and `wchp`.
+
 use std::fmt::Write as _;
 
 use foldhash::fast::RandomState;

@@ -1,3 +1,5 @@
+//! The thread that answers four-letter words, with the short answers.
+
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 

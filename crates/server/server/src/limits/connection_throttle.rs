@@ -1,3 +1,5 @@
+//! Limits the rate of handshakes (`connection_throttle_*`).
+
 use std::sync::{Mutex, PoisonError};
 
 use config::ConnectionThrottle as Settings;

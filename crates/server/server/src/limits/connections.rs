@@ -1,3 +1,5 @@
+//! Limits the number of client connections, in total and for each address.
+
 use std::net::IpAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

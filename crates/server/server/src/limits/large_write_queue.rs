@@ -1,3 +1,5 @@
+//! Bounds the bytes of large writes in flight, and admits waiting ones in order.
+
 use std::collections::VecDeque;
 
 use peer::ConnId;

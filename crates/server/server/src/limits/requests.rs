@@ -43,9 +43,9 @@ struct Tracked {
     /// The position among the connection's forwarded requests, from 1.
     number: u64,
     bytes: usize,
-    /// Its size, weighted by the work that it causes.
+    /// The request's size, weighted by the work that it causes.
     cost: usize,
-    /// Counts against `largeRequestMaxBytes`.
+    /// The request counts against `largeRequestMaxBytes`.
     is_large: bool,
 }
 

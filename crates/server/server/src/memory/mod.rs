@@ -21,9 +21,9 @@ const BUFFERS_MIN_BYTES: usize = 8 << 20;
 /// The memory of one or more connections, bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct ConnectionMemory {
-    /// Their state and incomplete requests.
+    /// The connections' state and incomplete requests.
     pub(crate) connections: usize,
-    /// Their unsent replies and events.
+    /// The connections' unsent replies and events.
     pub(crate) unsent: usize,
 }
 
@@ -39,7 +39,7 @@ pub(crate) struct MemoryUsage {
     holders: Mutex<HashMap<Holder, usize>>,
     administrators: AtomicUsize,
     other_callers: AtomicUsize,
-    /// A refused client tries again at once.
+    /// Limits the log lines about refused sessions, because a refused client tries again at once.
     pub(crate) refusal_log: LogRateLimiter,
 }
 
@@ -87,7 +87,7 @@ impl MemoryUsage {
         self.tree.store(tree.memory_bytes() + self.first_changes(tree), Relaxed);
     }
 
-    /// Also gives the tables their current share.
+    /// Publishes the memory of the watches, and gives their tables the current share.
     pub(crate) fn update_watches(&self, watches: &mut Watches) {
         self.watches.store(watches.memory_bytes(), Relaxed);
         watches.set_memory(self.watch_memory());

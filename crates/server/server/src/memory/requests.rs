@@ -15,7 +15,8 @@ use super::MemoryUsage;
 /// limit. It must not take room from clients, so it has to fit into the 30 % above the limit beside
 /// the recent transactions, which take an eighth.
 const CALLERS_MAX_DIVISOR: usize = 6;
-/// Under any limit, one of them can still write a node of the largest default size.
+/// Under any limit, one caller of the admin port can still write a node of the largest default
+/// size.
 const CALLERS_MIN_BYTES: usize = 12 << 20;
 
 /// Whose requests of the admin port hold memory.

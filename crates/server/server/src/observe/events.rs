@@ -11,12 +11,12 @@ use foldhash::fast::FixedState;
 
 use crate::clock::Clock;
 
-/// These two keep a report below the 1 MB that clients accept.
+/// The limits of events and of their texts keep a report below the 1 MB that clients accept.
 const EVENTS_MAX: usize = 1000;
 const MESSAGE_MAX_BYTES: usize = 400;
 /// Repeats within this time are counted in the first event.
 const REPEAT_WINDOW_MS: i64 = 60_000;
-/// Fewer expiries in that time are no event.
+/// Fewer session expiries within [`REPEAT_WINDOW_MS`] are no event.
 const MASS_EXPIRY_MIN: u64 = 10;
 
 /// Records an event, and logs it. As a macro, it leaves the log line its source.
@@ -42,7 +42,7 @@ pub(crate) struct Events {
 
 #[derive(Debug, Default)]
 struct State {
-    /// By type, so that a flood of one type displaces no other. The oldest first.
+    /// The events by type, so that a flood of one type displaces no other. The oldest first.
     entries: [VecDeque<Entry>; EventType::NAMES.len()],
     /// The time of the first of the latest expiries, and their number.
     expiries: Option<(i64, u64)>,
@@ -51,9 +51,10 @@ struct State {
 
 #[derive(Debug)]
 struct Entry {
-    /// On the monotonic clock, so that a step of the wall clock leaves the order alone.
+    /// The time of the event on the monotonic clock, so that a step of the wall clock leaves the
+    /// order alone.
     at_ms: i64,
-    /// Orders those of one millisecond.
+    /// Orders the events of one millisecond.
     number: u64,
     level: Level,
     message: String,
@@ -81,7 +82,7 @@ impl Events {
         self.lock().session_expired(self.clock.monotonic_ms());
     }
 
-    /// The oldest first.
+    /// All events, the oldest first.
     pub(crate) fn list(&self, server: i64) -> Vec<Event> {
         let state = self.lock();
         let start_ms = self.clock.wall_start_ms();

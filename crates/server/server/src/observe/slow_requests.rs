@@ -12,7 +12,7 @@ use super::load::ClientLabel;
 use super::metrics::StageTimes;
 use crate::clock::Clock;
 
-/// Unless a threshold is set, which then holds for both.
+/// The default thresholds for keeping and for logging a request. A configured one replaces both.
 const KEPT_FROM_MS: i64 = 100;
 const LOGGED_FROM_MS: i64 = 1000;
 const KEPT_PER_MINUTE: usize = 50;
@@ -35,7 +35,7 @@ const CAUSES: [&str; Stages::NAMES.len()] = [
 #[derive(Debug)]
 pub(crate) struct Ended {
     pub(crate) op: OpCode,
-    /// Empty if it names none.
+    /// The request's first path; empty if it names none.
     pub(crate) path: String,
     pub(crate) client: ClientLabel,
     pub(crate) times: StageTimes,
@@ -51,7 +51,7 @@ pub(crate) struct SlowRequests {
 
 #[derive(Debug, Default)]
 struct State {
-    /// The oldest minute first, and in each the slowest request.
+    /// The slow requests by minute: the oldest minute first, and in each the slowest request first.
     minutes: VecDeque<(i64, Vec<Ended>)>,
     quiet_until_us: i64,
     unlogged: u64,

@@ -1,3 +1,5 @@
+//! Tracks the snapshots of this process, so that other threads can wait for one.
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -77,18 +79,18 @@ impl SnapshotStatus {
         })
     }
 
-    /// The zxid of the last one that this process has written.
+    /// The zxid of the last snapshot that this process has written.
     pub(crate) fn last_written(&self) -> Option<Zxid> {
         self.lock().last.as_ref().map(|file| file.zxid)
     }
 
-    /// Whether one is being written.
+    /// Whether a snapshot is being written.
     pub(crate) fn is_running(&self) -> bool {
         let state = self.lock();
         state.begun > state.ended
     }
 
-    /// Whether the last one has ended without a file.
+    /// Whether the last snapshot has ended without a file.
     pub(crate) fn has_failed(&self) -> bool {
         self.lock().failure.is_some()
     }

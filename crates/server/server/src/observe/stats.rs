@@ -1,3 +1,5 @@
+//! The counters that `srvr` and `stat` show.
+
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::Relaxed};
 
 use super::metrics::{BufferStats, Summary};
@@ -18,7 +20,7 @@ pub(crate) struct ServerStats {
     pub(crate) data_repairs: AtomicU64,
     /// Requests between their arrival and their reply.
     pub(crate) in_process: AtomicI64,
-    /// Bytes of the large ones among them.
+    /// The bytes of the large requests that are in process.
     pub(crate) large_request_bytes: AtomicI64,
     /// TLS handshakes that failed.
     pub(crate) failed_tls_handshakes: AtomicI64,

@@ -206,8 +206,8 @@ impl Core {
         }
     }
 
-    /// Events are queued before the tree is unlocked, so a reader that sees the new state finds
-    /// them in its inbox.
+    /// Applies the committed transactions. Events are queued before the tree is unlocked, so a
+    /// reader that sees the new state finds them in its inbox.
     fn apply(&mut self) {
         let shared = &*self.shared;
         let began_ms = shared.clock.monotonic_ms();

@@ -1,3 +1,5 @@
+//! Lets the threads that synchronize learners wait until the log is durable.
+
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::Duration;
 

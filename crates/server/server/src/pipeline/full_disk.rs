@@ -14,7 +14,7 @@ const REMINDER_INTERVAL: Duration = Duration::from_secs(60);
 /// The attempts of one write.
 pub(super) struct FullDisk<'a> {
     shared: &'a Shared,
-    /// What it means for the operator.
+    /// What the full disk means for the operator, as the log says it.
     effect: &'static str,
     logged: Option<Instant>,
 }

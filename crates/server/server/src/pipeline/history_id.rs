@@ -31,7 +31,7 @@ pub(crate) fn get_or_create(snap_dir: &Path) -> io::Result<String> {
     Ok(id)
 }
 
-/// The history is about to be replaced.
+/// Removes the id, because the history is about to be replaced.
 pub(crate) fn remove(snap_dir: &Path) -> io::Result<()> {
     match fs::remove_file(snap_dir.join(FILE)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),

@@ -1,3 +1,5 @@
+//! The thread that writes the transaction log, and executes storage commands in order with it.
+
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::thread::JoinHandle;

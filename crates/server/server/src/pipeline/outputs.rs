@@ -1,3 +1,5 @@
+//! Passes the peer's outputs on to the log thread, the I/O threads and the other servers.
+
 use std::sync::{Arc, mpsc};
 
 use peer::{Output, Peer, take_with_capacity};
@@ -99,7 +101,8 @@ impl Outputs {
         }
     }
 
-    /// Called without the tree's lock, so that readers wait for no system call.
+    /// Wakes the I/O threads and sends to the other servers. Call it without the tree's lock, so
+    /// that readers wait for no system call.
     pub(super) fn flush(&mut self) {
         self.to_wake.drain(..).for_each(|io| self.clients.wake(io));
         self.send_to_servers();
@@ -148,7 +151,7 @@ impl Outputs {
         }
     }
 
-    /// Packets that were emitted earlier go first.
+    /// Passes on a vote or a change of role, after the packets that were emitted before it.
     fn control(&mut self, output: Output) {
         self.send_to_servers();
         if let Some(quorum) = &self.quorum {

@@ -1,3 +1,5 @@
+//! Replaces the tree of a running standalone server, for the admin command `restore`.
+
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -104,7 +106,7 @@ impl Restore<'_> {
         Ok(zxid)
     }
 
-    /// Returns the zxid of the change.
+    /// Replaces the tree once no request or snapshot is under way. Returns the zxid of the change.
     fn replace_when_idle(&self, mut uploaded: Uploaded, seed: u64) -> Result<Zxid, RestoreError> {
         let end = Instant::now() + DRAIN_TIMEOUT;
         while Instant::now() < end {

@@ -1,3 +1,5 @@
+//! Writes snapshots in the background, while the tree goes on changing.
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};

@@ -42,11 +42,11 @@ fn lock_files(config: &Config) -> Result<(Files, DirsLock), DirsError> {
 /// What is left of an ensemble, as one member's host sees it.
 pub struct Survey<'a> {
     config: &'a Config,
-    /// `None` while the server runs.
+    /// The member's files and their lock; `None` while the server runs.
     locked: Option<(Files, DirsLock)>,
-    /// That member.
+    /// The member on this host.
     pub me: ServerId,
-    /// That member and the others that accept a connection, by id.
+    /// The member on this host and the others that accept a connection, by id.
     pub survivors: Vec<Survivor>,
 }
 

@@ -26,9 +26,9 @@ pub struct Plan {
 /// Whose history continues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Source {
-    /// The one here.
+    /// The history of this server.
     ThisServer,
-    /// That of a server which has been recovered before.
+    /// The history of a server which has been recovered before.
     Recovered(ServerId),
 }
 
@@ -64,7 +64,7 @@ pub enum Refusal {
          version-2/oxkeeper.members on the survivors, and restart them"
     )]
     LeftOut(ServerId),
-    /// It has been removed, or not yet added.
+    /// This server has been removed from the list, or not yet added.
     #[error("this server is not in its own server list. Run the command on a member")]
     NotListed,
     /// The epochs are used up.

@@ -12,9 +12,9 @@ use zab::{Epoch, Recovery, ServerState};
 /// This server, or one whose election port accepts a connection.
 #[derive(Debug, Clone)]
 pub struct Survivor {
-    /// Its id.
+    /// The server's id.
     pub id: ServerId,
-    /// Its history, or why that is unknown.
+    /// The server's history, or why that is unknown.
     pub status: Result<Status, String>,
     pub(super) has_leader: bool,
     pub(super) list: Option<Membership>,

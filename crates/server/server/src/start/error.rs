@@ -1,3 +1,5 @@
+//! Why a server does not start, and the exit code for each cause.
+
 use std::io;
 
 use config::ExitCode;

@@ -222,7 +222,7 @@ fn check_schemes(rules: &Rules) -> Result<(), StartError> {
     Ok(())
 }
 
-/// One for each I/O thread.
+/// Creates an event queue for each I/O thread.
 fn polls(config: &Config) -> std::io::Result<Vec<Poll>> {
     let processors = thread::available_parallelism().map_or(1, usize::from);
     (0..settings::io_threads(config, processors)).map(|_| Poll::new()).collect()

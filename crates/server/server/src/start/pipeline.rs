@@ -27,12 +27,13 @@ pub(super) struct Pipeline {
     core: CoreHandle,
     core_thread: JoinHandle<()>,
     log_thread: JoinHandle<()>,
-    /// `None` for a standalone server.
+    /// The connections to other servers, and their thread; `None` for a standalone server.
     links: Option<(Arc<Links>, JoinHandle<()>)>,
 }
 
 impl Pipeline {
-    /// The other servers are disconnected first, so that they can elect a leader at once.
+    /// Stops the threads. The other servers are disconnected first, so that they can elect a leader
+    /// at once.
     pub(super) fn stop(self) {
         if let Some((links, thread)) = self.links {
             links.stop();
@@ -54,7 +55,7 @@ pub(super) struct PipelineBuilder {
 }
 
 impl PipelineBuilder {
-    /// `topology` is `None` for a standalone server.
+    /// Loads the data and starts the threads. `topology` is `None` for a standalone server.
     pub(super) fn start(self, topology: Option<Topology>) -> Result<Pipeline, StartError> {
         let started = Instant::now();
         let config = &self.shared.config;

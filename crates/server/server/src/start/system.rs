@@ -7,7 +7,7 @@ use tracing::warn;
 
 use super::error::StartError;
 
-/// Only the pages that a thread touches cost memory.
+/// The stack size of each thread. Only the pages that a thread touches cost memory.
 const STACK_BYTES: usize = 1 << 20;
 
 pub(super) fn spawn(

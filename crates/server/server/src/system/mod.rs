@@ -21,7 +21,7 @@ pub(crate) fn user_name() -> Option<String> {
 /// The resource usage of this process.
 pub(crate) struct Usage {
     pub(crate) cpu_s: f64,
-    /// Seconds since 1970.
+    /// When the process started, in seconds since 1970.
     pub(crate) started_s: f64,
     pub(crate) virtual_bytes: f64,
     pub(crate) resident_bytes: f64,
@@ -30,7 +30,7 @@ pub(crate) struct Usage {
 /// A file system.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Volume {
-    /// Tells it from the others.
+    /// An id that differs between file systems.
     pub(crate) id: u64,
     pub(crate) total_bytes: u64,
     /// What a user without privileges may still write.

@@ -1,3 +1,5 @@
+//! What Unix tells about the host and the process. `windows.rs` has the same functions.
+
 use std::ffi::CStr;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -82,13 +84,14 @@ pub(crate) fn memory() -> Memory {
 /// resource limits. `None` where none of them is known.
 pub(crate) fn memory_max_bytes() -> Option<u64> {
     let machine = Some(memory().machine_kib << 10).filter(|bytes| *bytes > 0);
-    // These two also count thread stacks and what the allocator has only reserved.
+    // The limits of address space and data also count thread stacks and what the allocator has only
+    // reserved.
     let mapped = [Resource::As, Resource::Data]
         .map(|resource| getrlimit(resource).current.map(|bytes| bytes / 2));
     [machine, cgroup::memory_max_bytes(Path::new("/"))].into_iter().chain(mapped).flatten().min()
 }
 
-/// `None` where there is no `/proc`.
+/// The resource usage of this process; `None` where there is no `/proc`.
 pub(crate) fn usage() -> Option<Usage> {
     let stat = fs::read_to_string("/proc/self/stat").ok()?;
     // The command name in parentheses may contain anything; field 3 follows it.

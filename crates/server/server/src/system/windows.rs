@@ -1,3 +1,5 @@
+//! What Windows tells about the host and the process. `unix.rs` has the same functions.
+
 use std::env;
 use std::path::Path;
 

@@ -1,11 +1,11 @@
-//! `-javaagent:JAR=[HOST:]PORT:RULES.yml`
+//! Parses the agent's flag, `-javaagent:JAR=[HOST:]PORT:RULES.yml`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::Error;
 
-/// Far above the size of any release of the agent.
+/// A larger jar is not searched. Every release of the agent is far smaller.
 const JAR_MAX_BYTES: u64 = 64 << 20;
 
 /// What the flag asks for.
@@ -27,7 +27,7 @@ pub enum Naming {
 }
 
 impl Agent {
-    /// From the text after `-javaagent:`; `None` for another agent.
+    /// Parses the text after `-javaagent:`; `None` for another agent.
     pub fn parse(option: &str) -> Option<Result<Self, Error>> {
         let (jar, argument) = option.split_once('=').unwrap_or((option, ""));
         let name = Path::new(jar).file_name()?.to_string_lossy().to_lowercase();
@@ -49,7 +49,8 @@ impl Agent {
         }
     }
 
-    /// By the version in the jar's name, or else by its contents. Without either, that of 0.20.
+    /// How the agent names its series, judged by the version in the jar's name, or else by its
+    /// contents. Without either, that of 0.20.
     pub fn naming(&self) -> Naming {
         let name = self.jar.file_name().unwrap_or_default().to_string_lossy();
         let version = name.split(['-', '_']).find_map(|part| {

@@ -1,4 +1,4 @@
-//! What the rules are applied to.
+//! A bean and its attributes, to which the exporter's rules are applied.
 
 /// An MBean with simple attributes.
 #[derive(Debug, Clone)]

@@ -22,7 +22,7 @@ pub struct Page<'a> {
     rules: &'a Rules,
     naming: Naming,
     families: BTreeMap<String, Family>,
-    /// Whose patterns have backtracked too much. They are not tried again in this scrape.
+    /// The rules whose patterns have backtracked too much. They are not tried again in this scrape.
     failed_rules: BTreeSet<usize>,
 }
 
@@ -151,7 +151,7 @@ impl<'a> Page<'a> {
         Some(())
     }
 
-    /// In version 0.0.4 of the format.
+    /// The page, in version 0.0.4 of Prometheus's text format.
     pub fn into_text(self) -> String {
         let mut out = String::new();
         for (mut name, Family { kind, help, samples }) in self.families {

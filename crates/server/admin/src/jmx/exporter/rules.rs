@@ -10,7 +10,7 @@ use saphyr_parser::Parser;
 use super::object_name::ObjectName;
 use super::{Bean, Error, pattern};
 
-/// Rule files have a few kilobytes.
+/// The size limit of a rule file. Real ones have a few kilobytes.
 const FILE_MAX_BYTES: u64 = 4 << 20;
 
 /// What a rule file says.
@@ -36,7 +36,7 @@ pub(crate) struct Rule {
     pub kind: Kind,
     pub labels: Vec<(String, String)>,
     pub has_snake_case: bool,
-    /// The pattern then sees no value.
+    /// The rule has `cache: true`, so its pattern sees no value.
     pub is_cached: bool,
 }
 
@@ -161,8 +161,8 @@ impl Rule {
     }
 }
 
-/// With the merge key `<<` of YAML 1.1, which the agent reads.
-/// As in the agent, the last of equal keys counts.
+/// Parses YAML, with the merge key `<<` of YAML 1.1, which the agent reads. As in the agent, the
+/// last of equal keys counts.
 fn load(text: &str) -> Result<Vec<Yaml<'_>>, ScanError> {
     let mut loader = YamlLoader::default();
     loader.allow_duplicate_keys(true);

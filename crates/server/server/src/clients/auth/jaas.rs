@@ -65,7 +65,7 @@ pub(crate) struct Jaas<'a> {
 }
 
 impl<'a> Jaas<'a> {
-    /// `None` when no file is named.
+    /// Reads the JAAS file; `None` when none is named.
     pub(crate) fn read(config: &'a Config) -> Result<Option<Self>, SaslError> {
         let read = login_config(&config.properties)?;
         Ok(read.map(|(path, sections)| {

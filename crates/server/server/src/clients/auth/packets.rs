@@ -150,13 +150,14 @@ impl RequestHandler<'_> {
         self.hold_login(conn, ready_us)
     }
 
-    /// `None` if the time has come.
+    /// Holds a login back until `ready_us`; `None` if that time has come.
     pub(super) fn hold_login(&mut self, conn: &mut Conn, ready_us: i64) -> Option<Taken> {
         conn.logins.hold_until(ready_us, self.now_us).then(|| self.delay_until(conn, ready_us))
     }
 
-    /// Identities are forwarded with every write. The leader disconnects a learner that sends an
-    /// oversized packet, which would affect all of its clients.
+    /// Whether the connection's identities stay small enough with `more`. They are forwarded with
+    /// every write. The leader disconnects a learner that sends an oversized packet, which would
+    /// affect all of its clients.
     fn may_add_ids(&self, conn: &Conn, more: &[Id]) -> bool {
         let ids = conn
             .identities

@@ -1,3 +1,5 @@
+//! Answers the SASL packets of a client, and gives it the identity that it has proved.
+
 use credentials::{Authenticator, ServerStep};
 use peer::Frame;
 use peer::auth::is_sasl_name;

@@ -16,7 +16,8 @@ use super::user_reload::ReloadedUsers;
 #[derive(Debug)]
 pub(crate) struct ClientSasl {
     pub(crate) authenticator: Authenticator,
-    /// They replace the users that `authenticator` had at the start.
+    /// The users as the JAAS file has them now. They replace the users that `authenticator` had at
+    /// the start.
     pub(crate) users: Option<ReloadedUsers>,
     /// Maps Kerberos principals to ACL ids.
     names: AuthToLocal,
@@ -27,7 +28,7 @@ pub(crate) struct ClientSasl {
 }
 
 impl ClientSasl {
-    /// `None` when there is no section for this server, as in Java.
+    /// Sets up client SASL; `None` when the JAAS file has no section for this server, as in Java.
     pub(crate) fn new(config: &Config, rules: &Rules) -> Result<Option<Self>, SaslError> {
         let is_enforced = rules.enforced_schemes.iter().any(|scheme| scheme == "sasl");
         let Some((authenticator, users, names)) = authenticator_and_names(config)? else {

@@ -13,7 +13,7 @@ use tracing::{error, info, warn};
 pub(crate) struct ReloadedUsers(Reloadable<Users>);
 
 impl ReloadedUsers {
-    /// `None` for a pipe, which can be read only once.
+    /// Starts following the file; `None` for a pipe, which can be read only once.
     pub(super) fn follow(
         path: &Path,
         section: &str,

@@ -9,7 +9,7 @@ use crate::clients::io::thread::IoThread;
 use crate::clients::requests::handler::RequestHandler;
 
 impl RequestHandler<'_> {
-    /// Follows a new identity of the connection.
+    /// Finds the users that a connection is, after it has gained an identity.
     pub(in crate::clients) fn name_users(&mut self, conn: &mut Conn) {
         let table = self.shared.rules.access.table();
         if !table.document().users.is_empty() {
@@ -46,7 +46,8 @@ impl RequestHandler<'_> {
         is_complete
     }
 
-    /// Only the identity of a password gives rights. The others are for limits, `top` and logs.
+    /// Brings the connection's `user` identities up to date. Only the identity of a password gives
+    /// rights. The others are for limits, `top` and logs.
     fn set_user_ids(&mut self, conn: &mut Conn, table: &Table, right: Vec<Id>) {
         let is_current = |id: &&Id| id.scheme() != USER_SCHEME || table.password_user(id).is_some();
         let mut ids: Vec<Id> = conn.identities.ids().iter().filter(is_current).cloned().collect();

@@ -124,7 +124,8 @@ impl RequestHandler<'_> {
         taken
     }
 
-    /// A stranger can close the open nodes above a granted path, so an administrator sets any ACL.
+    /// Lets an administrator set any ACL, because an anonymous client can close the open nodes
+    /// above a granted path. `None` if the caller is no administrator.
     fn repair_acl(
         &mut self,
         conn: &mut Conn,
@@ -156,7 +157,8 @@ impl RequestHandler<'_> {
         taken
     }
 
-    /// Applications set the ACL of `/`, so this cannot be refused.
+    /// Warns that an ordinary client sets the ACL of `/`. Applications do that, so it cannot be
+    /// refused.
     fn warn_of_root_acl(&self, conn: &Conn, tree: &DataTree) {
         let root = tree.node(NodeId::ROOT).acl();
         let has_effect = !self.shared.policy.is_super_user_only()
@@ -173,7 +175,8 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// Another thread builds the report, while the connection waits as for a rate.
+    /// Answers a read of the load. Another thread builds the report, while the connection waits as
+    /// for a rate.
     fn serve_report(
         &mut self,
         conn: &mut Conn,

@@ -15,29 +15,32 @@ const PARENT: &str = "/zookeeper";
 pub(in crate::clients) enum AdminRequest {
     ReadLoad,
     SetSlowThreshold,
-    /// Everybody may, but an administrator whatever the node's ACL and the limits say.
+    /// A read of the limits. Everybody may try it; an administrator succeeds whatever the node's
+    /// ACL and the limits say.
     ReadLimits,
     ChangeLimits,
-    /// A multi that also names other nodes, whose ACLs and limits apply.
+    /// A multi that changes the limits and also names other nodes, whose ACLs and limits apply.
     ChangeLimitsAndOthers,
-    /// On Java members, the parent's ACL protects the limits from deletion.
+    /// A setACL of `/zookeeper`. On Java members, that ACL protects the limits from deletion.
     SetParentAcl,
-    /// It changes who may run Java's admin commands.
+    /// A setACL of `/`, which changes who may run Java's admin commands.
     SetRootAcl,
     Reconfig,
-    /// A request for the node of users and roles. A multi gets no help: only the super user passes.
+    /// A request for the node of users and roles. A multi never counts as this, so in a multi only
+    /// the super user can change that node.
     Users,
-    /// Of any other node.
+    /// A setACL of a node that has no special meaning.
     SetAcl,
     ChangeQuota,
-    /// A multi, whose ACLs apply.
+    /// A multi that changes a quota. The ACLs of all its nodes apply.
     ChangeQuotaAndOthers,
-    /// See [`report::report`].
+    /// A read of the status of access control, or of the explanation of a user's rights.
     AccessReport,
 }
 
 impl AdminRequest {
-    /// A cheap filter for every request.
+    /// Classifies a request; `None` for an ordinary one. It runs for every request, so it must be
+    /// cheap.
     #[inline]
     pub(in crate::clients) fn of(Asked { op, body, .. }: Asked<'_>) -> Option<Self> {
         match op {

@@ -14,8 +14,8 @@ use crate::observe::events::{EventType, Level};
 use crate::observe::load::{first_path, for_each_part};
 
 impl RequestHandler<'_> {
-    /// Takes each reply of the core. An administrator's write waits for the earlier ones, so the
-    /// next one is its own.
+    /// Records the pending event if this reply is a success. An administrator's write waits for all
+    /// earlier replies, so the next reply is its own.
     #[inline]
     pub(in crate::clients) fn record_change(&self, conn: &mut Conn, op: OpCode, frame: &[u8]) {
         if let Some(event) = conn.administration.event.take()
@@ -25,7 +25,7 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// Disconnecting must not hide a change.
+    /// Records the pending event of a closed connection: disconnecting must not hide a change.
     pub(in crate::clients) fn record_unanswered_change(&self, conn: &mut Conn) {
         if let Some(event) = conn.administration.event.take() {
             let message = format_args!("Outcome unknown, the client has disconnected: {event}");
@@ -34,7 +34,7 @@ impl RequestHandler<'_> {
     }
 }
 
-/// Every part of a failed multi is an error.
+/// Whether a reply is a success. In a failed multi every part is an error, so the first decides.
 fn has_succeeded(op: OpCode, frame: &[u8]) -> bool {
     let mut reader = Reader::new(frame.get(4..).unwrap_or_default());
     ReplyHeader::decode(&mut reader).is_ok_and(|header| header.err == 0)

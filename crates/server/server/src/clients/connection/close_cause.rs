@@ -1,3 +1,5 @@
+//! Why the server closes a client connection, and what the log says about it.
+
 use std::fmt;
 
 use net::BadLength;
@@ -13,7 +15,7 @@ pub(in crate::clients) enum CloseCause {
     NotServing,
     /// A frame cannot be decoded.
     Malformed(&'static str, proto::jute::Error),
-    /// As `Malformed`, without a decoder error.
+    /// A frame is malformed, and the decoder has given no reason.
     Unreadable(&'static str),
     /// `largeRequestMaxBytes` would be exceeded.
     LargeRequest(usize),

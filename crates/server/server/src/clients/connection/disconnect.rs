@@ -1,3 +1,5 @@
+//! Closes all client connections of an I/O thread, when the server stops serving.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use peer::{ConnId, RequestBatch};

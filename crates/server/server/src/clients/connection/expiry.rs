@@ -1,3 +1,5 @@
+//! Schedules the checks that close idle connections.
+
 use std::collections::BTreeMap;
 
 use peer::ConnId;

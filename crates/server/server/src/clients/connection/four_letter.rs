@@ -1,3 +1,5 @@
+//! Recognizes a four-letter word. The module `four_letter` answers it, on another thread.
+
 use peer::ConnId;
 
 /// A four-letter word for the thread that answers them.

@@ -16,7 +16,7 @@ pub struct ConnStats {
     pub established_ms: i64,
     pub received: u64,
     pub sent: u64,
-    /// `None` prints as NA.
+    /// The name of the last operation; `None` prints as NA.
     pub last_op: Option<&'static str>,
     pub last_cxid: Option<i32>,
     pub last_zxid: Zxid,

@@ -42,7 +42,7 @@ pub(in crate::clients) struct BufferMemory {
 }
 
 impl BufferMemory {
-    /// Called whenever a connection's buffers may have changed.
+    /// Counts a connection anew. Call it whenever the connection's buffers may have changed.
     pub(in crate::clients) fn update(&mut self, conn: &mut Conn) {
         let fixed = CONNECTION_BYTES + conn.tls.as_ref().map_or(0, |_| TLS_BYTES);
         let now = ConnectionMemory {
@@ -66,14 +66,15 @@ impl BufferMemory {
         self.held.unsent -= conn.memory.counted.unsent;
     }
 
-    /// A socket is full.
+    /// Schedules a search for stalled connections, because a socket is full.
     pub(super) fn blocked(&mut self, now_ms: i64) {
         self.check_ms.get_or_insert(now_ms + STALLED_MS);
     }
 }
 
 impl IoThread<'_> {
-    /// Runs at the end of each round.
+    /// Publishes the thread's memory at the end of a round, and closes connections if it is used
+    /// up.
     pub(super) fn enforce_memory_limit(&mut self) {
         let now_ms = self.now_ms();
         let memory = &mut self.memory;

@@ -59,7 +59,7 @@ impl IoThread<'_> {
         self.shared.stats.in_process.fetch_sub(answered, Relaxed);
     }
 
-    /// Returns whether the request still counted as outstanding.
+    /// Delivers a reply. Returns whether the request still counted as outstanding.
     fn reply(&mut self, id: ConnId, frame: &[u8], splices: Vec<Splice>, reply: &Reply) -> bool {
         if let Some(audit) = &mut self.handler.audit {
             audit.answered(id, reply.op, frame, reply.effects.as_deref(), self.shared.limits);

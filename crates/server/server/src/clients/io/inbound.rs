@@ -20,7 +20,7 @@ use crate::observe::metrics::Counter;
 
 /// The core runs early once this many requests are waiting for it.
 const CORE_BATCH: usize = 128;
-/// About what one turn serves.
+/// How many reads have their nodes prefetched: about what one turn serves.
 const PREFETCHED_READS: usize = 64;
 /// The rotation step of the polling order; a prime, so that no connection is always first.
 const ROTATION_STEP: usize = 7919;

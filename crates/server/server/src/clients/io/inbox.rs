@@ -1,3 +1,5 @@
+//! The messages that other threads send to an I/O thread, and the queue for them.
+
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,7 +23,7 @@ pub(super) const WAKE: Token = Token(usize::MAX);
 /// What other threads send to an I/O thread.
 #[derive(Debug)]
 pub(crate) enum IoMessage {
-    /// From the core.
+    /// Replies and events from the core.
     Batch(IoBatch, CoreRound),
     /// A connection accepted by another I/O thread.
     Adopt(TcpStream, SocketAddr, ListenerKind),

@@ -16,7 +16,8 @@ const READS_MAX: usize = 16;
 /// During a longer round the connections are read without a readiness event.
 const POLL_INTERVAL_US: i64 = 2000;
 
-/// Their tokens lie below those of the waker and the listeners, far above any client's.
+/// The tokens of quorum connections lie below those of the waker and the listeners, far above any
+/// client's.
 const TOKENS: std::ops::Range<usize> = usize::MAX - (1 << 16)..usize::MAX - 16;
 
 #[derive(Default)]
@@ -65,7 +66,7 @@ impl QuorumConns {
         }
     }
 
-    /// Readiness is up to date.
+    /// Notes that the thread has polled, so that readiness is up to date.
     pub(super) fn polled(&mut self, now_us: i64) {
         self.polled_us = now_us;
     }

@@ -8,8 +8,8 @@ use peer::auth::Rules;
 use peer::{EventCursor, SendQueue, Splice};
 use proto::Id;
 
-/// Small replies are written straight into `ready`. Once something large or shared has to wait in
-/// `queue`, everything after it waits there too.
+/// The output of a connection. Small replies are written straight into `ready`. Once something
+/// large or shared has to wait in `queue`, everything after it waits there too.
 #[derive(Debug, Default)]
 pub(in crate::clients) struct SendBuffer {
     pub(super) ready: Outbound,

@@ -50,7 +50,7 @@ pub(crate) struct IoThread<'a> {
     pub(in crate::clients) clients: &'a Clients,
     pub(in crate::clients) core: &'a CoreHandle,
     pub(in crate::clients) poll: Poll,
-    /// One for each port, on one of the threads.
+    /// An acceptor for each client port. Only the first thread has any.
     pub(in crate::clients) acceptors: Vec<Acceptor>,
     pub(in crate::clients) conns: HashMap<ConnId, Box<Conn>, RandomState>,
     /// Closed connections, with the number of their requests that the core has yet to answer.
@@ -80,7 +80,7 @@ pub(crate) struct IoThread<'a> {
     pub(super) rescheduled: Vec<ConnId>,
     /// The rotation of [`IoThread::pump_rescheduled`].
     pub(in crate::clients) turn: usize,
-    /// See [`peer::IoItem::Pause`].
+    /// The output of all clients waits for the next leader; see [`peer::IoItem::Pause`].
     pub(super) is_paused: bool,
     is_stopping: bool,
 }
@@ -350,7 +350,8 @@ impl<'a> IoThread<'a> {
         });
     }
 
-    /// Called between two clients, so that a long round does not delay the other servers.
+    /// Reads the quorum connections if they are overdue. It runs between two clients, so that a
+    /// long round does not delay the other servers.
     pub(super) fn poll_quorum_if_overdue(&mut self) {
         if self.quorum.mark_if_overdue(&self.shared.clock) {
             self.run_core();
@@ -392,7 +393,8 @@ impl<'a> IoThread<'a> {
         }
     }
 
-    /// Runs last in a round, after every step that can free capacity.
+    /// Resumes the large writes that fit. It runs last in a round, after every step that can free
+    /// capacity.
     fn admit_large_writes(&mut self) {
         let mut admitted = Vec::new();
         self.handler.limits.admit_waiting_writes(|id| {
@@ -419,7 +421,8 @@ impl<'a> IoThread<'a> {
         self.close(id);
     }
 
-    /// Bytes that trickle in do not extend the time for the handshake.
+    /// Closes a connection that has sent no handshake in time. Bytes that trickle in do not extend
+    /// the time for the handshake.
     fn close_if_new(&mut self, id: ConnId) {
         let Some(conn) = self.conns.get(&id).filter(|conn| conn.lifecycle.is_new()) else {
             return;

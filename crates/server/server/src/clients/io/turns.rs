@@ -42,7 +42,8 @@ impl Turn {
         self.checked_us
     }
 
-    /// At most a few small requests ago; 0 if the turn has not read the clock.
+    /// When the clock was last read, at most a few small requests ago; 0 if the turn has not read
+    /// the clock.
     pub(in crate::clients) fn checked_us(&self) -> i64 {
         self.checked_us
     }
@@ -90,7 +91,7 @@ impl Background {
 }
 
 impl IoThread<'_> {
-    /// Runs after the light connections were served.
+    /// Gives each background queue its share of the round, after the light connections were served.
     pub(super) fn run_background(&mut self) {
         if self.background.is_empty() {
             return;

@@ -55,7 +55,7 @@ pub(in crate::clients) struct ReportJob {
 }
 
 impl ReportJob {
-    /// `None` until it is ready.
+    /// The report; `None` until it is ready.
     pub(in crate::clients) fn json(&self) -> Option<&[u8]> {
         self.json.get().map(Vec::as_slice)
     }

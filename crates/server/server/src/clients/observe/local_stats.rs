@@ -1,3 +1,5 @@
+//! Gathers the statistics of an I/O thread's round, and publishes them together.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use super::namespaces::Namespaces;
@@ -91,7 +93,7 @@ impl LocalStats {
         self.clear();
     }
 
-    /// Keeps the allocations.
+    /// Resets the statistics, and keeps the allocations.
     fn clear(&mut self) {
         let mut all_ms = std::mem::take(&mut self.all_ms);
         let mut reads_ms = std::mem::take(&mut self.reads_ms);

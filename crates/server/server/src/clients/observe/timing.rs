@@ -23,28 +23,28 @@ const SPARE_MAX: usize = 64;
 /// Queues that have grown beyond this are not used again.
 const SPARE_FORWARDED_MAX: usize = 256;
 
-/// The part of one connection. Moments are on the monotonic clock.
+/// The times of one connection's requests. Moments are on the monotonic clock.
 #[derive(Debug)]
 pub(in crate::clients) struct ConnTiming {
     /// Since when the socket has had the bytes that are still to be read.
     readable_us: i64,
     /// When the frames arrived that are being processed.
     arrived_us: i64,
-    /// What those frames have waited for.
+    /// What the frames that are being processed have waited for.
     held_by: Stage,
-    /// The same for the bytes that are still to be read.
+    /// What the bytes that are still to be read have waited for.
     unread_held_by: Stage,
-    /// `None` while it is idle.
+    /// The requests that are being timed; `None` while the connection is idle.
     queues: Option<Box<Queues>>,
 }
 
-/// The part of one I/O thread.
+/// The latencies that one I/O thread has measured.
 #[derive(Debug)]
 pub(in crate::clients) struct ThreadTiming {
-    /// Of an ensemble.
+    /// Whether the server is a member of an ensemble.
     is_member: bool,
     pub(in crate::clients) latencies: RequestLatencies,
-    /// Reused, so that idle connections hold no memory and busy ones do not allocate.
+    /// Queues for reuse, so that idle connections hold no memory and busy ones do not allocate.
     #[allow(clippy::vec_box, reason = "they move to connections as they are")]
     spare: Vec<Box<Queues>>,
 }
@@ -71,7 +71,7 @@ struct Admitted {
 struct Answered {
     op: OpCode,
     path_len: u16,
-    /// With those that are timed together with it.
+    /// How many requests are timed together as this one.
     count: i64,
     /// When the thread or the core answered them.
     round_us: i64,
@@ -244,7 +244,7 @@ impl RequestHandler<'_> {
         self.await_sending(conn, reply);
     }
 
-    /// Its path is the last in its queue.
+    /// Goes on timing a reply until it is sent. Its path must be the last in `unsent_paths`.
     fn await_sending(&mut self, conn: &mut Conn, reply: Answered) {
         let queues = conn.timing.queues(&mut self.timing);
         if queues.unsent.len() < UNSENT_MAX {
@@ -274,7 +274,8 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// A client that gives up has often waited the longest.
+    /// Ends the timing of a closed connection's requests. A client that gives up has often waited
+    /// the longest.
     pub(in crate::clients) fn time_closed(&mut self, conn: &mut Conn) {
         if conn.pacing.is_paused() {
             conn.timing.resumed(self.now_us);
@@ -289,7 +290,7 @@ impl RequestHandler<'_> {
         self.end_timing(conn, &request, 0, false);
     }
 
-    /// Ends those that were sent, or else all.
+    /// Ends the timing of the replies that were sent, or of all unless `only_sent`.
     fn end_unsent(&mut self, conn: &mut Conn, only_sent: bool) {
         let mut now_us = None;
         let clock = self.shared.clock;
@@ -302,7 +303,8 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// Removes its path, which begins at `path_start` of [`Queues::unsent_paths`].
+    /// Records the time of a request, and removes its path, which begins at `path_start` of
+    /// [`Queues::unsent_paths`].
     fn end_timing(
         &mut self,
         conn: &mut Conn,

@@ -1,3 +1,5 @@
+//! The state of a listening client port.
+
 use mio::net::TcpListener;
 
 use crate::clients::tls::config::ListenerKind;

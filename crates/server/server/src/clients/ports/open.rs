@@ -64,7 +64,8 @@ impl ClientPorts {
     }
 }
 
-/// A running server neither opens nor closes a port, and does not move its TLS port.
+/// Logs that a new server list needs a restart. A running server neither opens nor closes a port,
+/// and does not move its TLS port.
 pub(crate) fn report_unapplied_ports(config: &Config, before: Option<&Member>, own: &Member) {
     let listeners = &config.listeners;
     let needs_restart = match &own.secure_client {

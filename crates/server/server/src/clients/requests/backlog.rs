@@ -1,3 +1,5 @@
+//! Stores the requests that are read behind a delayed one, and picks the pings out of them.
+
 use std::collections::VecDeque;
 
 use net::{FrameHead, next_frame};

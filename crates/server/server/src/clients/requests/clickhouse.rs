@@ -45,7 +45,7 @@ impl RequestHandler<'_> {
         });
     }
 
-    /// Follows the reply to a write of the dialect.
+    /// Accounts for what a write of ClickHouse's dialect has done, or logs why it was refused.
     pub(in crate::clients) fn note_effects(&mut self, conn: &mut Conn, effects: &Effects) {
         match effects {
             Effects::Applied { descendants, .. } => self.account_removed(conn, descendants),

@@ -27,9 +27,9 @@ use crate::clients::io::thread::IoThread;
 
 /// How far one connection is read ahead. Beyond that, TCP holds the client back.
 const CONN_BACKLOG_MAX_BYTES: usize = 16 << 20;
-/// The same for all connections of a server.
+/// How far all connections of a server together are read ahead.
 const SERVER_BACKLOG_MAX_BYTES: usize = 32 << 20;
-/// The session is looked after this often per timeout.
+/// A delayed session is kept alive this many times per session timeout.
 const TICKS_PER_TIMEOUT: i64 = 8;
 /// The limit of [`Delay::turn_frames`].
 const TURN_FRAMES_MAX: usize = 256;
@@ -47,7 +47,7 @@ pub(in crate::clients) enum Wait {
 #[derive(Debug, Default)]
 pub(in crate::clients) struct Delay {
     wait: Option<Wait>,
-    /// `None` while `inbound` still has all that was received.
+    /// The requests that were read ahead; `None` while `inbound` still has all that was received.
     backlog: Option<Backlog>,
     /// The frames of the next turn. It starts at one after a wait and then doubles, so that
     /// connections that wake together share what their tenant has saved up.
@@ -138,12 +138,14 @@ impl RequestHandler<'_> {
         (0..pings).for_each(|_| self.send_ping_reply(conn));
     }
 
-    /// It repeats the last zxid, because the client has not seen the replies to anything later.
+    /// Sends a ping reply. It repeats the last zxid, because the client has not seen the replies to
+    /// anything later.
     fn send_ping_reply(&mut self, conn: &mut Conn) {
         self.reply(conn, xid::PING, conn.stats.last_zxid, ErrorCode::Ok);
     }
 
-    /// `delay` has been taken out of the thread's list.
+    /// Whether the backlog has room for more. `delay` must be out of the thread's list, or it
+    /// counts twice.
     fn may_read_ahead(&self, conn: &Conn, delay: &Delay) -> bool {
         let bytes = delay.backlog_bytes();
         let threads = usize::from(self.clients.io_threads());

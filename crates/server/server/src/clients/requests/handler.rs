@@ -48,7 +48,7 @@ pub(in crate::clients) struct RequestHandler<'a> {
     /// The size of the last reply, which is part of its request's cost.
     pub(in crate::clients) copied_bytes: usize,
     pub(in crate::clients) limits: RequestLimits<'a>,
-    /// With `audit.enable`.
+    /// The writes that await their audit line; `None` without `audit.enable`.
     pub(in crate::clients) audit: Option<Audit>,
     pub(in crate::clients) timing: ThreadTiming,
     pub(in crate::clients) load: ThreadLoad,
@@ -436,7 +436,8 @@ impl RequestHandler<'_> {
     }
 }
 
-/// Only container cleanup may issue it, because it checks no ACL. As in Java, there is no reply.
+/// Refuses a client's deleteContainer. Only container cleanup may issue it, because it checks no
+/// ACL. As in Java, there is no reply.
 fn refuse_delete_container(conn: &mut Conn) -> Taken {
     tracing::warn!(
         "Received deleteContainer opcode from client session {}, rejecting. The connection from \

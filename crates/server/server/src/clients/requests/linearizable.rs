@@ -12,7 +12,7 @@ use crate::observe::metrics::{Counter, Metrics};
 use crate::settings;
 use crate::shared::Shared;
 
-/// The part of one I/O thread.
+/// The linearizable reads of one I/O thread.
 pub(in crate::clients) struct Linearizable {
     scope: LinearizableReads,
     pub(in crate::clients) queue: BarrierQueue,

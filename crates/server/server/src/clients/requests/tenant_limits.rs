@@ -14,7 +14,8 @@ use crate::observe::events::EventType;
 use crate::observe::load::Usage;
 use crate::observe::metrics::Counter;
 
-/// The error above a count. Old clients fail on QUOTAEXCEEDED, which they do not know.
+/// The error for a request above a limit of connections, watches or ephemerals. Old clients fail on
+/// QUOTAEXCEEDED, which they do not know.
 const OVER_LIMIT: ErrorCode = ErrorCode::SystemError;
 
 impl RequestHandler<'_> {
@@ -40,7 +41,7 @@ impl RequestHandler<'_> {
         })
     }
 
-    /// Follows a change of the connection's session or identities.
+    /// Looks the limiters up again after a change of the connection's session or identities.
     pub(in crate::clients) fn bind_limits(&mut self, conn: &mut Conn) {
         if let Some(table) = &self.tenant_table {
             let (limits, who) = limits_of(conn);
@@ -49,12 +50,12 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// For a connection whose session counts at another server.
+    /// Releases the limits of a connection whose session has moved to another server.
     pub(in crate::clients) fn release_limits(&self, conn: &mut Conn) {
         conn.tenant_limits = None;
     }
 
-    /// Follows identities that were replaced, and not only added.
+    /// Updates the label and the limiters after identities were replaced, and not only added.
     pub(in crate::clients) fn identities_changed(&mut self, conn: &mut Conn) {
         conn.load.forget_label();
         if let Some(table) = self.tenant_table.as_ref().filter(|_| conn.tenant_limits.is_some()) {
@@ -63,7 +64,7 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// `None` lets the request proceed.
+    /// Delays or refuses a request that exceeds a limit. `None` lets it proceed.
     #[inline]
     pub(in crate::clients) fn apply_limits(
         &mut self,

@@ -1,3 +1,5 @@
+//! Holds requests back while too many are outstanding, as Java's `RequestThrottler` does.
+
 use std::sync::atomic::Ordering::Relaxed;
 
 use proto::{ErrorCode, OpCode};

@@ -20,7 +20,7 @@ const TLS_HANDSHAKE: u8 = 0x16;
 const CIPHERTEXT_BYTES: usize = SCRATCH_BYTES - KEPT_IN_SCRATCH_MAX - net::RECORD_MAX_BYTES;
 
 impl IoThread<'_> {
-    /// As [`receive`], through TLS.
+    /// Reads once from a TLS connection, and decrypts into `room`.
     pub(in crate::clients) fn receive_secure(&mut self, id: ConnId, room: &mut [u8]) -> Received {
         let Some(conn) = self.conns.get_mut(&id) else { return Received::Nothing };
         let Some(tls) = &mut conn.tls else { return Received::Nothing };

@@ -83,7 +83,7 @@ impl Job {
         self.is_answered.load(SeqCst)
     }
 
-    /// Empty if any request is malformed.
+    /// The decoded requests; empty if any is malformed.
     fn decode(&self, shared: &Shared) -> Vec<SetWatches<'_>> {
         let decoded = self.requests.iter().map(|request| {
             let mut reader = Reader::with_limits(&request.body, shared.limits);
@@ -159,7 +159,7 @@ impl Replayer<'_> {
         }
     }
 
-    /// Answers as without the setting.
+    /// Answers a job without its missed events, as if watch replay were off.
     pub(super) fn skip(&self, job: &Job, why: &dyn Display) {
         if self.is_between_leaders() {
             return self.interrupt(job);
@@ -180,7 +180,8 @@ impl Replayer<'_> {
         }
     }
 
-    /// An error comes with the position that cannot be read from.
+    /// Adds the changes up to now to each job. An error comes with the position that cannot be read
+    /// from.
     fn read(&self, all: &mut Vec<Running<'_>>) -> Result<(), (Zxid, Error)> {
         let Some(first) = all.iter().map(|running| running.position).min() else { return Ok(()) };
         let history = &self.shared.history;
@@ -216,7 +217,8 @@ impl Replayer<'_> {
         }
     }
 
-    /// Only what was applied since the last read is read under the tree's lock.
+    /// Collects a job's last events and answers it. Only what was applied since the last read is
+    /// read under the tree's lock.
     fn finish(&self, running: Running<'_>) {
         let mut one = vec![running];
         self.catch_up(&mut one);

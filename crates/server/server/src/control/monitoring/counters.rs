@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize};
 use crate::control::ServerHandle;
 use crate::observe::metrics::Basic;
 
-/// It has the place of the mask of `stmk`.
+/// What follows `srvr` to ask for the counters, where `stmk` has its mask.
 pub(crate) const ARGUMENT: &[u8; 8] = b"counters";
 const LABEL: &str = "Counters: ";
 
-/// `None` is what a server does not tell.
+/// The main counters of a server. A field is `None` if the server does not tell it.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Counters {
@@ -34,7 +34,8 @@ pub struct Counters {
 }
 
 impl Counters {
-    /// It does not wait for the core, because probes share the thread that answers `srvr`.
+    /// Reads this server's counters. It does not wait for the core, because probes share the thread
+    /// that answers `srvr`.
     pub(crate) fn read(server: &ServerHandle) -> Self {
         let stats = server.stats();
         let (latency_count, latency_sum_ms) = stats.latency.count_and_sum();
@@ -69,7 +70,7 @@ impl Counters {
         format!("{LABEL}{}\n", serde_json::to_string(self).unwrap_or_default())
     }
 
-    /// From any server's `srvr`; `None` if it is not serving.
+    /// Reads the counters in any server's answer to `srvr`; `None` if it is not serving.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let srvr = Srvr(text);
         if let Some(all) = srvr.field(LABEL).and_then(|json| serde_json::from_str(json).ok()) {

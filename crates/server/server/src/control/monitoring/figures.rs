@@ -40,7 +40,7 @@ pub const FIGURE_NAMES: [&str; 8] = [
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Sample {
-    /// On the monotonic clock.
+    /// When the sample was taken, on the monotonic clock.
     pub(super) at_ms: i64,
     pub(super) counters: Counters,
     pub(super) requests: Total,

@@ -12,13 +12,13 @@ use crate::control::ServerHandle;
 pub struct MemberPort {
     /// `myid`; 0 for a standalone server.
     pub id: i64,
-    /// Whether it is this server.
+    /// Whether the member is this server.
     pub is_own: bool,
     /// A name or an address.
     pub host: String,
-    /// `None` if it is not known.
+    /// The client port; `None` if it is not known.
     pub port: Option<u16>,
-    /// For a secure port, with this server's own certificate.
+    /// How to connect if the port is secure, with this server's own certificate.
     pub tls: Option<Arc<ClientConfig>>,
 }
 
@@ -88,7 +88,7 @@ pub(super) fn by_protocol(server: &ServerHandle, port: Option<u16>) -> PortByPro
     }
 }
 
-/// Servers on different hosts mostly use the same `clientPort`.
+/// Guesses a member's client port. Servers on different hosts mostly use the same `clientPort`.
 pub(super) fn usual_port(server: &ServerHandle, host: &str) -> Option<u16> {
     u16::try_from(server.client_port()).ok().filter(|_| !is_shared(server, host))
 }

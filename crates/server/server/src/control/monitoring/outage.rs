@@ -6,7 +6,7 @@ use super::members::{Detail, Survey};
 use crate::control::ServerHandle;
 use crate::observe::events::{EventType, Level};
 
-/// An ordinary failover is over by then.
+/// An election is reported when it has lasted this long. An ordinary failover is over by then.
 const REPORTED_AFTER_MS: i64 = 3000;
 
 #[derive(Default)]

@@ -24,7 +24,7 @@ const UNDECIDED_RETRY_US: i64 = 1000;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Requester<'a> {
     pub(crate) conn: ConnId,
-    /// 0 until there is one.
+    /// The connection's session; 0 until it has one.
     pub(crate) session: SessionId,
     pub(crate) address: IpAddr,
     pub(crate) ids: &'a [Id],
@@ -51,7 +51,7 @@ pub(crate) struct Excess {
 }
 
 impl Excess {
-    /// The same for each excess of this limit.
+    /// A key that identifies the limit, by which its events are counted together.
     pub(crate) fn limit(&self) -> impl std::hash::Hash {
         (&self.limiter.tenant, self.resource.name())
     }
@@ -138,7 +138,8 @@ impl ConnLimits {
         })
     }
 
-    /// Rates come first, so that they also slow down a client whose requests are refused.
+    /// Checks a request against all its limits. Rates come first, so that they also slow down a
+    /// client whose requests are refused.
     ///
     /// # Errors
     /// What stands in the request's way.

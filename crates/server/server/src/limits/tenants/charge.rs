@@ -65,7 +65,8 @@ pub(super) struct NewWatch<'a> {
 }
 
 impl<'a> NewWatch<'a> {
-    /// Each once. None for setWatches: a client that reconnects keeps all its watches.
+    /// The watches that a request sets, each once. There are none for setWatches: a client that
+    /// reconnects keeps all its watches.
     pub(super) fn of(dialect: Dialect, op: OpCode, body: &'a [u8]) -> Vec<Self> {
         let mut watches = Vec::new();
         // In ZooKeeper's dialect the parts of a multi set no watches.
@@ -79,7 +80,7 @@ impl<'a> NewWatch<'a> {
         watches
     }
 
-    /// Whether it is in `subtree`; without one, all are.
+    /// Whether the watch is in `subtree`, where `None` stands for the whole tree.
     pub(super) fn is_within(&self, subtree: Option<&str>) -> bool {
         subtree.is_none_or(|top| is_within(&String::from_utf8_lossy(self.path), top))
     }

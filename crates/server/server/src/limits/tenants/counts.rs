@@ -10,7 +10,8 @@ use proto::SessionId;
 
 pub(super) type Members = HashMap<ConnId, SessionId, RandomState>;
 
-/// It outlives changes of the tenant's limits. Its lock is a leaf.
+/// The connections, watches and ephemerals of a tenant. The counts outlive changes of its limits.
+/// No other lock is taken under theirs.
 #[derive(Debug, Default)]
 pub(super) struct Counts(Mutex<State>);
 
@@ -23,7 +24,7 @@ struct State {
 
 #[derive(Debug, Default)]
 struct Tally {
-    /// Admitted and not yet answered.
+    /// The amount in requests that are admitted and not yet answered.
     in_flight: u64,
     /// The last exact count plus all that was admitted since. It saves counting over all members
     /// while the limit is far.
@@ -34,7 +35,7 @@ struct Tally {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum NoRoom {
     Full,
-    /// It depends on requests that are in flight.
+    /// Whether there is room depends on requests that are in flight.
     Undecided,
 }
 
@@ -54,7 +55,8 @@ pub(super) struct Hold {
 }
 
 impl Counts {
-    /// `None` if there are `max` members. A session may always replace its own connection.
+    /// Counts a connection for the tenant; `None` if it has `max` already. A session may always
+    /// replace its own connection.
     pub(super) fn join(
         self: &Arc<Self>,
         conn: ConnId,

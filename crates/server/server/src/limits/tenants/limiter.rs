@@ -1,3 +1,5 @@
+//! The rates and counts of one tenant.
+
 use std::sync::Arc;
 
 use admin_types::Tenant;
@@ -32,7 +34,7 @@ impl Limiter {
         }
     }
 
-    /// `None` for an identity or an address.
+    /// The tenant's path; `None` if the tenant is an identity or an address.
     pub(super) fn subtree(&self) -> Option<&str> {
         match &self.tenant {
             Tenant::Path(path) => Some(path),

@@ -1,3 +1,5 @@
+//! Decides when a request may start under a limit of requests or bytes per second.
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 
@@ -55,7 +57,8 @@ impl Reservation {
     }
 }
 
-/// Otherwise a client that gives up and reconnects would push its tenant's turn ever further away.
+/// Refunds an unused reservation. Otherwise a client that gives up and reconnects would push its
+/// tenant's turn ever further away.
 impl Drop for Reservation {
     fn drop(&mut self) {
         if self.refund_ns > 0 {

@@ -21,7 +21,7 @@ pub(crate) struct TenantLimits {
 }
 
 impl TenantLimits {
-    /// `None` without limits.
+    /// The table in force; `None` if there are no limits.
     pub(crate) fn table(&self) -> Option<Arc<Table>> {
         let table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
         (!table.tenants.is_empty()).then(|| table.clone())

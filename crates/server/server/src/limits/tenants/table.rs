@@ -1,3 +1,5 @@
+//! Finds the limiters of a path, an address or an identity.
+
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -15,7 +17,7 @@ use super::limiter::Limiter;
 #[derive(Debug, Default)]
 pub(crate) struct Table {
     pub(super) tenants: BTreeMap<Tenant, Arc<Limiter>>,
-    /// The root is the empty path.
+    /// The limiters of subtrees, by path. The root is the empty path.
     paths: HashMap<Box<[u8]>, Arc<Limiter>, RandomState>,
     longest_path: usize,
 }

@@ -27,7 +27,7 @@ pub(crate) struct DiskStatus {
 }
 
 impl DiskStatus {
-    /// Comes before a write to the log, which may create a file that is all padding.
+    /// Call this before a write to the log, which may create a file that is all padding.
     pub(crate) fn logging(&self) {
         self.logged_bytes.fetch_max(1, Relaxed);
     }

@@ -23,7 +23,7 @@ const CHECK_MAX_BYTES: usize = 32;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Readers(Arc<Mutex<BTreeMap<Zxid, Use>>>);
 
-/// Of the files with one zxid in their name.
+/// The use of the files with one zxid in their name.
 #[derive(Debug, Default)]
 struct Use {
     open: usize,

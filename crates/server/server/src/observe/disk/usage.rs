@@ -8,13 +8,13 @@ use crate::system::{self, Volume};
 
 #[derive(Debug, Default)]
 pub(crate) struct DiskUsage {
-    /// Oldest first.
+    /// The snapshots, oldest first.
     pub(crate) snapshots: Vec<NamedFile>,
-    /// Oldest first; the one that is being written without its padding.
+    /// The logs, oldest first. The one that is being written counts without its padding.
     pub(crate) logs: Vec<NamedFile>,
     /// What was logged since the last snapshot began.
     pub(crate) logged_bytes: u64,
-    /// `None` if the system does not tell.
+    /// The volume of the snapshots; `None` if the system does not tell.
     pub(crate) snap_volume: Option<Volume>,
     pub(crate) log_volume: Option<Volume>,
 }
@@ -59,7 +59,7 @@ impl DiskUsage {
         })
     }
 
-    /// `None` for a share of a volume whose size is unknown.
+    /// The limit in bytes; `None` for a share of a volume whose size is unknown.
     pub(crate) fn budget(&self, limit: Size) -> Option<Budget> {
         let percent = match limit {
             Size::Bytes(bytes) => return Some(Budget::Together(bytes)),

@@ -1,3 +1,5 @@
+//! How reports name a client.
+
 use std::net::SocketAddr;
 
 use admin_types::report;

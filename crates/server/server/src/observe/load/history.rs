@@ -1,3 +1,5 @@
+//! The load of a server in each of its last seconds.
+
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};

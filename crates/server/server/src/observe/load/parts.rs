@@ -13,7 +13,7 @@ const UNLIMITED: Limits = Limits { max_buffer_bytes: i32::MAX as usize, extra_by
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Part<'a> {
     pub(crate) op: OpCode,
-    /// Not validated.
+    /// The path as it was sent, not validated.
     pub(crate) path: &'a [u8],
     /// The fields behind the path.
     pub(crate) fields: &'a [u8],

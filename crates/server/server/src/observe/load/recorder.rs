@@ -1,3 +1,5 @@
+//! Records the load that one I/O thread sees, and chooses the requests to count by path.
+
 use std::sync::Arc;
 
 use super::client::ClientLabel;
@@ -6,7 +8,7 @@ use super::usage::Usage;
 
 /// Deeper nodes count for their ancestors only.
 const DEPTH_MAX: usize = 8;
-/// So do nodes with a longer path.
+/// Nodes with a longer path count for their ancestors only.
 const PATH_MAX_BYTES: usize = 256;
 /// The first so many requests of a second are all counted by path, then as many again by sampling
 /// every second one, then every third, and so on. A million requests give about 4,000 samples.

@@ -1,3 +1,5 @@
+//! A table of bounded size that keeps the heaviest users.
+
 use std::borrow::Borrow;
 use std::hash::Hash;
 
@@ -21,7 +23,7 @@ impl<K> Default for TopTable<K> {
 }
 
 impl<K: Hash + Eq + Clone> TopTable<K> {
-    /// `to_key` is called for a new row only.
+    /// Adds usage to the row of `key`. `to_key` is called for a new row only.
     pub(super) fn add<Q>(&mut self, key: &Q, to_key: impl FnOnce() -> K, usage: Usage)
     where
         K: Borrow<Q>,

@@ -1,3 +1,5 @@
+//! The unit of load: reads, writes and bytes.
+
 use std::ops::AddAssign;
 
 use admin_types::report::Figures;
@@ -8,7 +10,7 @@ use super::parts::for_each_part;
 /// So many bytes cost a server about as much as one small request.
 const BYTES_PER_REQUEST: u64 = 1024;
 
-/// What has been consumed.
+/// The requests and bytes of a client or a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Usage {
     pub(crate) reads: u64,

@@ -1,3 +1,5 @@
+//! The last, smallest and largest size of replies and of proposals.
+
 use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 
 /// Sizes of messages, of replies and events for example; -1 before the first (`BufferStats`).

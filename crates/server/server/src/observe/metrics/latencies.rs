@@ -23,7 +23,7 @@ pub(crate) struct Total {
 
 #[derive(Debug, Clone, Default)]
 struct Histogram {
-    /// Not cumulative. The last one has no bound.
+    /// The count of each bucket, not cumulative. The last bucket has no bound.
     counts: [i64; BOUNDS_US.len() + 1],
     sum_us: i64,
 }
@@ -37,7 +37,7 @@ pub(crate) struct RequestLatencies {
     has_any: bool,
 }
 
-/// All since the start; `srst` leaves them alone.
+/// The latencies since the start; `srst` leaves them alone.
 #[derive(Debug, Default)]
 pub(crate) struct Latencies {
     requests: Mutex<RequestLatencies>,
@@ -109,7 +109,7 @@ impl Latencies {
         lock(&self.syncs).total()
     }
 
-    /// Their part of the Prometheus page.
+    /// The histograms as a part of the Prometheus page.
     pub(crate) fn page(&self) -> String {
         let mut out = String::new();
         let requests = lock(&self.requests).clone();

@@ -26,7 +26,8 @@ impl OpCounts {
 }
 
 impl Metrics {
-    /// Summed on demand, which saves the I/O threads a shared counter.
+    /// The number of all operations. It is summed on demand, which saves the I/O threads a shared
+    /// counter.
     pub(crate) fn op_count_total(&self) -> i64 {
         let counters = self.counters[FIRST..][..LEN].iter();
         counters.map(|count| count.load(std::sync::atomic::Ordering::Relaxed)).sum()

@@ -1,3 +1,5 @@
+//! The metrics of the process: CPU time, memory and file descriptors.
+
 use super::Number;
 use super::readings::Reading;
 use crate::system::{self, descriptors_max, open_descriptors};

@@ -8,12 +8,13 @@ use std::collections::VecDeque;
 use admin_types::slow::Stages;
 use proto::{OpCode, Zxid};
 
-/// More batches are not in flight under the default limit of outstanding requests.
+/// How many batches are remembered. No more are in flight under the default limit of outstanding
+/// requests.
 const BATCHES_MAX: usize = 4096;
-/// Most lookups end among this many of the newest.
+/// Most lookups end among this many of the newest batches.
 const NEWEST: usize = 8;
 
-/// In the order of [`Stages::NAMES`].
+/// What a request spends its time on, in the order of [`Stages::NAMES`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Stage {
     Queue,
@@ -80,7 +81,7 @@ impl BatchTimes {
         }
     }
 
-    /// `None` if it has not passed, or that is forgotten.
+    /// When `key` passed this point; `None` if it has not passed, or that is forgotten.
     fn passed_us(&self, key: i64) -> Option<i64> {
         let at = match self.0.iter().rev().take(NEWEST).position(|(upto, _)| *upto < key) {
             Some(later) => self.0.len() - later,

@@ -1,3 +1,5 @@
+//! The metrics of triggered watches.
+
 use proto::EventKind;
 
 use super::{Basic, Metrics};

@@ -27,7 +27,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const REPEAT_INTERVAL: Duration = Duration::from_secs(60);
 /// How often a snapshot is tried while they fail. Each attempt begins a new log.
 const SNAPSHOT_RETRY: Duration = Duration::from_secs(10);
-/// A burst of writes exceeds the limit until the next snapshots are written.
+/// How long the limit may be exceeded without a warning. A burst of writes exceeds it until the
+/// next snapshots are written.
 const WARN_DELAY: Duration = Duration::from_secs(1);
 /// With less free space a server may fail to start.
 const START_MIN_BYTES: u64 = 1 << 20;
@@ -40,7 +41,7 @@ pub(crate) struct PurgeThread {
     failed: Option<(Zxid, Instant)>,
     /// When to log that the limit is exceeded; `None` while it is met.
     warn_at: Option<Instant>,
-    /// When it last asked for a snapshot.
+    /// When this thread last asked for a snapshot.
     asked_at: Option<Instant>,
 }
 

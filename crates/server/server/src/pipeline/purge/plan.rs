@@ -18,12 +18,12 @@ const ROOM_MIN_DIVISOR: u64 = 16;
 /// The purge thread looks again when this fraction of a volume or of the limit was logged.
 const WAKE_DIVISOR: u64 = 128;
 
-/// What to do now.
+/// What the purge thread should do now.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Plan {
     /// How many of the oldest snapshots go, with their logs.
     pub(super) removed: usize,
-    /// Whether autopurge, and not the limit, has decided that.
+    /// Whether autopurge, and not the limit, has decided how many snapshots go.
     pub(super) is_for_space: bool,
     pub(super) wants_snapshot: bool,
     /// See [`crate::observe::disk::DiskStatus::wake_every`].

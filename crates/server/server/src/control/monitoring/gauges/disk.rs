@@ -6,7 +6,7 @@ use crate::observe::disk::Budget;
 use crate::observe::metrics::{Number, Reading, Readings};
 use crate::settings;
 
-/// What the system does not tell is left out.
+/// Adds the metrics of the volumes. What the system does not tell is left out.
 pub(super) fn read(server: &ServerHandle, readings: &mut Readings) {
     let config = server.config();
     let Ok(usage) = server.disk().usage(&settings::data_dirs(config)) else {
