@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 use client::{Options, Server, Session};
 use futures_util::future::join_all;
 use net::Ports;
+use ops::Failure;
 use recipes::ClientSource;
 use tls::rustls::ClientConfig;
 
 use crate::addressing::{parse_servers, split_chroot};
 use crate::client_settings::ClientSettings;
 use crate::connection::Connection;
-use crate::failure::Failure;
 use crate::output::Output;
 use crate::tls_probe::speaks_tls;
 

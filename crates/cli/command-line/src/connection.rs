@@ -5,12 +5,12 @@ use std::pin::pin;
 use std::time::Duration;
 
 use client::{Client, ErrorCode, State};
+use ops::Failure;
 use recipes::ClientSource;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::addressing::split_chroot;
 use crate::client_port::ClientPort;
-use crate::failure::Failure;
 use crate::output::Output;
 
 /// How long an exiting command waits for a server. After that, its session expires by itself.

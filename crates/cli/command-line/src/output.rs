@@ -3,9 +3,8 @@
 use std::fmt::Display;
 use std::io::{self, ErrorKind, Write};
 
+use ops::{Failure, escape_controls};
 use serde_json::{Value, json};
-
-use crate::failure::Failure;
 
 #[derive(Debug, Clone, Copy)]
 pub struct Output {
@@ -55,10 +54,4 @@ pub fn write_stdout(lines: impl AsRef<[u8]>) -> Result<(), Failure> {
         ErrorKind::BrokenPipe => Failure::new("").with_exit_code(0),
         _ => Failure::new(format!("cannot write to standard output: {error}")),
     })
-}
-
-/// Keeps text from other clients on one line and away from the terminal's escape sequences.
-pub fn escape_controls(text: &str) -> String {
-    let escape = |c: char| if c.is_control() { c.escape_default().to_string() } else { c.into() };
-    text.chars().map(escape).collect()
 }

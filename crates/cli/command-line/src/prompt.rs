@@ -2,8 +2,7 @@
 
 use std::io::{self, IsTerminal, Write};
 
-use crate::failure::Failure;
-use crate::output::escape_controls;
+use ops::{Failure, escape_controls};
 
 /// The answer in lower case, which is empty if it cannot be read; `None` without a terminal.
 pub fn ask(question: &str) -> Option<String> {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::failure::Failure;
+use ops::Failure;
 
 /// Lets files that are being written be completed, without waiting long for a stuck name lookup.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);

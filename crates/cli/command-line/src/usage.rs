@@ -1,6 +1,7 @@
 //! Errors in the command line itself.
 
-use crate::failure::{Failure, exit_code};
+use ops::{Failure, exit_code};
+
 use crate::output::Output;
 
 /// Prints help or an error and exits. After `--json`, an error has the form of all others.

@@ -1,6 +1,10 @@
 //! The kinds of value that several commands take.
 
+use std::path::PathBuf;
 use std::time::Duration;
+
+use clap::builder::{PathBufValueParser, TypedValueParser};
+use ops::check_local_dir;
 
 /// Parses `500ms`, `10s`, `1m30s`, or a number of seconds.
 pub fn duration(text: &str) -> Result<Duration, String> {
@@ -51,6 +55,11 @@ pub fn positive_count<T: TryFrom<u64>>(text: &str) -> Result<T, String> {
         0_u64 => Err("the number must be greater than zero".to_owned()),
         _ => count(text),
     }
+}
+
+/// The parser for a directory that a command may create.
+pub fn local_dir() -> impl TypedValueParser<Value = PathBuf> {
+    PathBufValueParser::new().try_map(|path| check_local_dir(&path).map(|()| path))
 }
 
 #[cfg(test)]

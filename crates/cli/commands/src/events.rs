@@ -2,8 +2,9 @@
 
 use admin_types::events::EventType;
 use command_line::{Moment, Outcome, Output, TargetArgs};
-use tenancy_client::ensemble::{Ensemble, require_one};
-use tenancy_client::incidents::{event_line, events, events_json, events_query, remark};
+use ops::reports::incidents::{event_line, events, events_json, events_query, remark};
+
+use crate::reports::{Ensemble, require_one};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -20,6 +20,7 @@ mod member;
 mod nodes;
 mod process;
 mod register;
+mod reports;
 mod retry;
 mod session;
 mod status;

@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use client::ErrorCode;
-use command_line::{Backoff, Failure, Output};
+use command_line::{Failure, Output};
+use ops::Backoff;
 
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(10));
 /// A problem that persists is reported again after this time.

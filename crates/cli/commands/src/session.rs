@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::io::{IsTerminal, stdin};
 
-use admin_client::{AdminClient, Error, Method, Url};
 use command_line::prompt::confirm;
 use command_line::{Failure, Outcome, Output, Target, TargetArgs, escape_controls, parse_servers};
 use futures_util::future::join_all;
+use ops::admin_port::{self, AdminClient, Error, Method, Url};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -91,7 +91,7 @@ impl Args {
         }
         let request =
             admin.request(Method::POST, server, "/sessions/close").query(&[("session", id)]);
-        let closed: Value = admin_client::json(AdminClient::send(server, request).await?).await?;
+        let closed: Value = admin_port::json(AdminClient::send(server, request).await?).await?;
         output.result(format!("Closed session {id}"), &closed).map(|()| 0)
     }
 }
@@ -114,7 +114,7 @@ async fn list<'a>(
     let ask = async |server: &'a Url| -> Result<(&'a Url, List), Error> {
         let response =
             AdminClient::send(server, admin.request(Method::GET, server, "/sessions")).await?;
-        Ok((server, admin_client::json(response).await?))
+        Ok((server, admin_port::json(response).await?))
     };
     let (mut sessions, mut errors) = (BTreeMap::new(), Vec::new());
     for answer in join_all(admin.urls().iter().map(ask)).await {

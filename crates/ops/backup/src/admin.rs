@@ -3,10 +3,10 @@
 use std::io::{self, Cursor, Read};
 use std::time::Duration;
 
-use admin_client::{
-    AdminClient, Error as AdminError, Method, RequestBuilder, Response, StatusCode, Url,
-};
 use history::Stamp;
+use ops::admin_port::{
+    self, AdminClient, Error as AdminError, Method, RequestBuilder, Response, StatusCode, Url,
+};
 use proto::jute::Reader;
 use proto::{TxnHeader, Zxid};
 use serde::Deserialize;
@@ -82,7 +82,7 @@ impl Admin {
             Err(AdminError::Refused { status: StatusCode::NOT_FOUND, .. }) => {
                 Err(Error::Unsupported(self.name()))
             }
-            response => Ok(block_on(admin_client::json(response?))?),
+            response => Ok(block_on(admin_port::json(response?))?),
         }
     }
 

@@ -3,13 +3,14 @@ use std::io;
 use std::path::Path;
 
 use command_line::Failure;
+use ops::admin_port;
 
 pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
-    Admin(#[from] admin_client::Error),
+    Admin(#[from] admin_port::Error),
     #[error(
         "{0} does not serve its history: it is Apache ZooKeeper or an older Oxkeeper. Name another \
          member with --admin, or use `oxkeeper restore --from` its data directory"

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use command_line::{Failure, Output, Progress};
+use ops::subtree::path::is_within;
 use proto::{EphemeralRules, OpCode, SessionId, Txn, TxnHeader, TxnRecord, Zxid, path};
-use subtree::path::is_within;
 use tree::{DataTree, Loader, Options, Watches};
 
 use crate::error::{Error, Result, refuse};

@@ -6,6 +6,7 @@ use axum::extract::Query;
 use axum::http::StatusCode;
 use client::{AclList, ErrorCode, PageCursor, perms};
 use history::{Reservation, acl_bytes};
+use ops::subtree;
 use serde::Deserialize;
 use serde_json::json;
 

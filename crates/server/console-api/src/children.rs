@@ -6,6 +6,7 @@ use admin::json_response;
 use axum::extract::Query;
 use axum::http::StatusCode;
 use client::{ErrorCode, PageCursor, Zxid};
+use ops::subtree;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

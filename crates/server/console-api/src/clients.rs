@@ -7,7 +7,7 @@ use admin::{Access, json_response};
 use admin_types::query::{Query, ROWS_MAX};
 use axum::Extension;
 use axum::extract::{self, State};
-use tenancy_client::load;
+use ops::reports::load;
 
 use crate::Api;
 use crate::error::{Error, Result};

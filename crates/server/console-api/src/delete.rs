@@ -4,9 +4,9 @@ use admin::json_response;
 use axum::extract::Query;
 use client::{ErrorCode, PageCursor};
 use history::Reservation;
+use ops::subtree::{self, Deletion};
 use serde::Deserialize;
 use serde_json::json;
-use subtree::Deletion;
 
 use crate::error::{Error, Result};
 use crate::jobs::to_completion;

@@ -98,7 +98,7 @@ fn describe(code: ErrorCode) -> (StatusCode, &'static str, &'static str) {
         ),
         _ => (StatusCode::INTERNAL_SERVER_ERROR, ""),
     };
-    (status, command_line::code_name(code), advice)
+    (status, ops::code_name(code), advice)
 }
 
 impl From<client::Error> for Error {
@@ -114,8 +114,8 @@ impl From<recipes::Error> for Error {
     }
 }
 
-impl From<command_line::Failure> for Error {
-    fn from(failure: command_line::Failure) -> Self {
+impl From<ops::Failure> for Error {
+    fn from(failure: ops::Failure) -> Self {
         match failure.code.map(describe) {
             Some((status, name, _)) => Error::new(status, failure.message).with("code", name),
             None => Error::new(StatusCode::CONFLICT, failure.message),

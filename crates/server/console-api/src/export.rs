@@ -9,8 +9,8 @@ use admin::counted;
 use axum::body::Bytes;
 use client::{AclList, Data, ErrorCode, PageCursor, Pending, Stat};
 use history::{Reservation, acl_bytes};
-use subtree::traversal::{Level, Reader, Received, Traversal};
-use subtree::{Kind, Record};
+use ops::subtree::traversal::{Level, Reader, Received, Traversal};
+use ops::subtree::{self, Kind, Record};
 
 use crate::error::{Error, Result};
 use crate::memory::{append_line, names_bytes, request_bytes};

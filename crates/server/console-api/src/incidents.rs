@@ -8,9 +8,9 @@ use admin_types::slow::parse_threshold_ms;
 use axum::Extension;
 use axum::body::{Body, to_bytes};
 use axum::extract::{self, State};
+use ops::reports::incidents;
 use serde::Deserialize;
 use serde_json::Value;
-use tenancy_client::incidents;
 
 use crate::Api;
 use crate::error::{Error, Result};

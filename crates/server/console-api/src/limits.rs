@@ -3,8 +3,8 @@
 use admin::json_response;
 use admin_types::limits::parse_entry;
 use axum::body::Bytes;
+use ops::limits as store;
 use serde_json::json;
-use tenancy_client::limits as store;
 
 use crate::error::{Error, Result};
 use crate::request::{Caller, parse_body};

@@ -2,6 +2,7 @@
 
 use client::{ErrorCode, PageCursor, SessionId, Stat};
 use history::Reservation;
+use ops::subtree;
 use recipes::{Contender, Instance, LockKind};
 use serde_json::{Value, json};
 

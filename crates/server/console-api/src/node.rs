@@ -8,10 +8,10 @@ use axum::extract::Query;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use client::{AclList, Client, CreateMode, ErrorCode, NewNode, SessionId, Stat};
+use ops::subtree::{self, Kind};
 use recipes::Parents;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use subtree::Kind;
 
 use crate::error::{Error, Result};
 use crate::jobs::to_completion;

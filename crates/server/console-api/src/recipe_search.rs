@@ -4,9 +4,9 @@
 use admin::json_response;
 use axum::extract::Query;
 use client::Zxid;
+use ops::subtree::path::{join, name, parent};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use subtree::path::{join, name, parent};
 
 use crate::error::Result;
 use crate::locks::{CONTENDERS_MAX, PERMITS, Recipe, WAITERS, recognize};

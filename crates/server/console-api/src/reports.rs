@@ -7,7 +7,7 @@ use admin_types::query::Query;
 use admin_types::report::Report;
 use client::Server;
 use futures_util::future::join_all;
-use tenancy_client::load::{self, Answer, LoadError};
+use ops::reports::load::{self, Answer, LoadError};
 use tokio::time::timeout;
 
 use crate::Api;

@@ -84,7 +84,7 @@ impl TryFrom<String> for NodePath {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        command_line::znode_path(&text).map(NodePath)
+        ops::znode_path(&text).map(NodePath)
     }
 }
 

@@ -5,9 +5,10 @@ use std::time::{Duration, Instant};
 
 use client::{Data, ErrorCode, PageCursor, Pending, Stat, Zxid};
 use history::Reservation;
+use ops::subtree;
+use ops::subtree::traversal::{Level, Reader, Received, Traversal};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use subtree::traversal::{Level, Reader, Received, Traversal};
 
 use crate::children::is_hidden;
 use crate::error::{Error, Result};

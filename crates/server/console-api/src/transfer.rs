@@ -12,9 +12,9 @@ use client::AclList;
 use config::text::LineReader;
 use futures_util::{StreamExt, stream};
 use history::Reservation;
+use ops::subtree::{Import, Imported, Record};
 use recipes::Parents;
 use serde::Deserialize;
-use subtree::{Import, Imported, Record};
 use tokio::task::yield_now;
 
 use crate::error::{Error, Result};
@@ -139,8 +139,7 @@ fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
         if !record.path.is_empty() && !record.path.starts_with('/') {
             return Err(invalid("the path must be empty or begin with a slash"));
         }
-        let path =
-            command_line::znode_path(&record.path_below(root)).map_err(|why| invalid(&why))?;
+        let path = ops::znode_path(&record.path_below(root)).map_err(|why| invalid(&why))?;
         let Some(acl) = record.acl_list().filter(|_| !record.acl.is_empty()) else {
             return Err(invalid("invalid ACL; expected entries of the form scheme:id:perms"));
         };

@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 use client::{Acl, Event, Id, Stat, State, Unwatched};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use ops::subtree::permissions;
 use serde_json::{Value, json};
-use subtree::permissions;
 
 /// A node's stat, eleven lines without the last line end.
 pub(crate) fn stat(stat: &Stat) -> String {
@@ -128,7 +128,7 @@ fn state_name(state: State) -> &'static str {
 #[cfg(test)]
 mod tests {
     use client::perms;
-    use subtree::acl_word;
+    use ops::subtree::acl_word;
 
     use super::*;
 

@@ -3,7 +3,7 @@
 use std::io::{BufReader, Read};
 
 use config::text::LineReader;
-use subtree::Record;
+use ops::subtree::Record;
 use tokio::sync::mpsc::{Receiver, channel};
 
 use crate::shell::failure::Failure;
@@ -54,7 +54,7 @@ impl Records {
 
 #[cfg(test)]
 mod tests {
-    use subtree::Kind;
+    use ops::subtree::Kind;
 
     use super::*;
 

@@ -4,11 +4,11 @@
 use std::collections::HashMap;
 use std::path::Path;
 
+use ops::subtree::path::{is_within, relative, walk_order};
+use ops::subtree::{self, Kind, Record};
 use proto::jute::Limits;
 use storage::snapshot::{SnapshotNode, SnapshotReader};
 use storage::vfs::OsVfs;
-use subtree::path::{is_within, relative, walk_order};
-use subtree::{Kind, Record};
 
 use crate::shell::failure::Failure;
 

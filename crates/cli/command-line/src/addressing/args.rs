@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use clap::{Args, Command, FromArgMatches};
+use ops::{Failure, closest_name};
 
 use super::contexts::Contexts;
 use super::settings::{Settings, variable};
 use super::{Source, Target};
-use crate::failure::Failure;
-use crate::typo::closest_name;
 use crate::values::positive_duration;
 
 #[derive(Debug, Clone, Default, Args)]

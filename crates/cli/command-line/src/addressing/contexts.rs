@@ -5,13 +5,12 @@ use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use ops::{Failure, closest_name};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::settings::Settings;
-use crate::failure::Failure;
 use crate::folders::config_dir;
-use crate::typo::closest_name;
 
 const FILE: &str = "contexts.json";
 const VERSION: u64 = 1;

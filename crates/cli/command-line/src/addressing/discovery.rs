@@ -3,14 +3,14 @@
 //! Behind a tunnel or a port mapping, the port that a server names may lead to another server. So
 //! each is asked for its process id, without credentials.
 
-use admin_client::{AdminClient, Error, Method, StatusCode, Url, parse_url};
 use client::Server;
 use futures_util::future::join_all;
 use net::{Port, Ports, is_loopback};
+use ops::Failure;
+use ops::admin_port::{AdminClient, Error, Method, StatusCode, Url, parse_url};
 
 use super::{Address, Target, parse_servers};
 use crate::client_port::{ASK_TIMEOUT, ClientPort};
-use crate::failure::Failure;
 use crate::output::Output;
 use crate::tls_probe::speaks_tls;
 

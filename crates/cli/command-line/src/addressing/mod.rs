@@ -11,8 +11,9 @@ mod settings;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use admin_client::{AdminClient, Options, Url};
 use client::Server;
+use ops::Failure;
+use ops::admin_port::{AdminClient, Options, Url};
 
 pub use self::args::TargetArgs;
 pub use self::contexts::Contexts;
@@ -21,7 +22,6 @@ pub(crate) use self::settings::TLS_DIR_VARIABLE;
 use crate::client_port::ClientPort;
 use crate::client_settings::ClientSettings;
 use crate::connection::Connection;
-use crate::failure::Failure;
 use crate::output::Output;
 
 const DEFAULT_SERVERS: &str = "localhost:2181";
@@ -158,7 +158,7 @@ impl Target {
             (chroot, path) => format!("{chroot}{path}"),
         };
         let invalid = |why| Failure::invalid(format!("invalid chroot in --servers: {why}"));
-        crate::paths::znode_path(&full).map_err(invalid)
+        ops::znode_path(&full).map_err(invalid)
     }
 
     /// The address as the user has given it, for plans and messages.

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::{env, fmt, fs};
 
 use clap::builder::BoolishValueParser;
+use ops::Failure;
+use ops::admin_port;
 use serde::{Deserialize, Serialize};
 use tls::folder;
-
-use crate::failure::Failure;
 
 pub(crate) const TLS_DIR_VARIABLE: &str = "OXKEEPER_TLS_DIR";
 /// Far above any password; it stops an endless file.
@@ -123,7 +123,7 @@ impl Settings {
             super::parse_servers(servers)?;
         }
         for url in self.admin_list().into_iter().flat_map(|list| list.split(',')) {
-            admin_client::parse_url(url)?;
+            admin_port::parse_url(url)?;
         }
         super::Target::new(&[(super::Source::Context, self.clone())], None)?
             .full_path("/")

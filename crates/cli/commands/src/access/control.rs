@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, Target, TargetArgs, duration, znode_path};
+use ops::access::Change;
+use ops::access::report::{self, Explanation};
+use ops::access::store::{self, Stored};
 use rbac::Mode;
-use rbac_client::Change;
-use rbac_client::report::{self, Explanation};
-use rbac_client::store::{self, Stored};
 use serde_json::json;
 
 use super::refusals::Refusals;

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use admin_types::query::Query;
 use command_line::{Failure, Output, Target};
+use ops::access::report::{self, Refusal, ServerRefusals};
 use rbac::Mode;
-use rbac_client::report::{self, Refusal, ServerRefusals};
-use tenancy_client::ensemble::Ensemble;
+
+use crate::reports::Ensemble;
 
 #[derive(Default)]
 pub(super) struct Refusals {

@@ -1,9 +1,9 @@
 //! `oxkeeper role`
 
 use command_line::{Failure, Outcome, Output, Target, TargetArgs};
-use rbac_client::store::Stored;
-use rbac_client::view::RoleView;
-use rbac_client::{Change, report};
+use ops::access::store::Stored;
+use ops::access::view::RoleView;
+use ops::access::{Change, report};
 
 use super::{
     change, note_if_unenforced, or_none, print, print_all, print_removed, read, with_client,

@@ -4,8 +4,8 @@ use std::io::{IsTerminal, Read, stdin};
 use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, TargetArgs, duration_with_unit, time_text};
-use rbac_client::view::{PasswordView, UserView};
-use rbac_client::{Change, UserItems};
+use ops::access::view::{PasswordView, UserView};
+use ops::access::{Change, UserItems};
 
 use super::{change, note_if_unenforced, or_none, print, print_all, print_removed, read};
 

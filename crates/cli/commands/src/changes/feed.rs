@@ -3,8 +3,8 @@
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use admin_client::{AdminClient, Error, Lines, Method, Response, StatusCode, Url};
 use command_line::{Failure, Output, escape_controls, write_stdout};
+use ops::admin_port::{AdminClient, Error, Lines, Method, Response, StatusCode, Url};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 

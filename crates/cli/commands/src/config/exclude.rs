@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use command_line::Failure;
-use subtree::matches_glob;
+use ops::subtree::matches_glob;
 
 /// Of version control, Kubernetes' volumes, editors, file systems and `config pull`.
 const BOOKKEEPING: &[&str] = &[

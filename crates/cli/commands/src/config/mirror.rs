@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 
 use client::{Client, Data, Error, ErrorCode, Event, EventKind, Watcher, Zxid, perms};
 use command_line::{Failure, Output};
+use ops::subtree;
+use ops::subtree::path::parent;
 use recipes::ClientSource;
-use subtree::path::parent;
 
 use super::child_prefix;
 use super::directory::{Entries, Entry};

@@ -11,7 +11,7 @@ mod push;
 mod source;
 
 use command_line::{Outcome, Output, TargetArgs};
-use subtree::path::child_prefix;
+use ops::subtree::path::child_prefix;
 
 /// Fewer deletions are an ordinary edit.
 const MANY_DELETIONS: usize = 3;

@@ -2,9 +2,10 @@
 
 use command_line::{Failure, Output, Target, block_on};
 use diagnosis::evidence::Server;
-use tenancy_client::ensemble::Ensemble;
-use tenancy_client::incidents::{event_line, events, events_query, remark};
-use tenancy_client::load::Answer;
+use ops::reports::incidents::{event_line, events, events_query, remark};
+use ops::reports::load::Answer;
+
+use crate::reports::Ensemble;
 
 /// The text of `oxkeeper events`. It says which servers are missing, and so does `output`.
 pub(crate) fn text(login: Result<Target, Failure>, servers: &[Server], output: Output) -> String {

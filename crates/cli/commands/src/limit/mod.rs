@@ -7,8 +7,8 @@ use admin_types::limits::Limits;
 use admin_types::query::Query;
 use client::{Client, ErrorCode};
 use command_line::{Connection, Failure, Outcome, Output, TargetArgs};
+use ops::limits as store;
 use serde_json::json;
-use tenancy_client::limits as store;
 
 use self::options::{LimitArgs, TenantArgs};
 
@@ -104,7 +104,7 @@ async fn set(
     // Only an administrator can see the users.
     if let Tenant::Identity(identity) = &tenant
         && let Some(name) = identity.strip_prefix("user:")
-        && let Ok(Err(missing)) = rbac_client::store::read(client).await.map(|it| it.user(name))
+        && let Ok(Err(missing)) = ops::access::store::read(client).await.map(|it| it.user(name))
     {
         output.note(&format!("the limits are stored, but {}", missing.message));
     }

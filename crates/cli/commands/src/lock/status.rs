@@ -4,9 +4,9 @@ use std::time::{Duration, SystemTime};
 
 use client::{Client, ErrorCode};
 use command_line::{Failure, Output, escape_controls};
+use ops::subtree::Walk;
 use recipes::{Contender, LockKind};
 use serde_json::{Value, json};
-use subtree::Walk;
 
 use super::holder::Holder;
 

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use admin_client::{AdminClient, Error, Method, Url};
 use command_line::{Failure, Output, Target, exit_code};
+use ops::admin_port::{self, AdminClient, Error, Method, Url};
 use serde_json::Value;
 
 use super::list::{List, Member};
@@ -84,7 +84,7 @@ impl Ensemble {
         for server in &self.servers {
             let request = self.client.request(Method::POST, server, route).query(query);
             result = match AdminClient::send(server, request).await {
-                Ok(response) => admin_client::json(response).await,
+                Ok(response) => admin_port::json(response).await,
                 Err(error) => Err(error),
             };
             if !matches!(result, Err(Error::Io { .. })) {
@@ -167,7 +167,7 @@ impl Ensemble {
 
 async fn list_of(client: &AdminClient, server: &Url) -> Result<List, Error> {
     let request = client.request(Method::GET, server, "/members");
-    admin_client::json(AdminClient::send(server, request).await?).await
+    admin_port::json(AdminClient::send(server, request).await?).await
 }
 
 fn failure(error: Error) -> Failure {

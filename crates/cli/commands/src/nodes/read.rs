@@ -4,9 +4,9 @@ use client::{Client, ErrorCode};
 use command_line::{
     Failure, Outcome, Output, TargetArgs, escape_controls, lenient_znode_path, time_text,
 };
+use ops::subtree::path::join;
+use ops::subtree::{self, Walk, data_json, stat_json};
 use serde_json::json;
-use subtree::path::join;
-use subtree::{Walk, data_json, stat_json};
 
 use super::{explain, print_value, with_client};
 

@@ -3,9 +3,9 @@
 use client::ErrorCode;
 use command_line::prompt::confirm;
 use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls, znode_path};
+use ops::subtree::Deletion;
+use ops::subtree::path::is_within;
 use serde_json::json;
-use subtree::Deletion;
-use subtree::path::is_within;
 
 use super::explain;
 

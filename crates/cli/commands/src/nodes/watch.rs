@@ -7,6 +7,7 @@ use std::sync::Arc;
 use command_line::{
     Connection, Failure, Outcome, Output, TargetArgs, escape_controls, lenient_znode_path,
 };
+use ops::subtree;
 use recipes::{CachedNode, Tree, TreeCache};
 use serde_json::json;
 

@@ -9,6 +9,7 @@ use command_line::{
     Failure, Outcome, Output, TargetArgs, check_piped_value, escape_controls, lenient_znode_path,
     literal_value, oversize_hint, positive_duration, read_value, znode_path,
 };
+use ops::subtree;
 use serde_json::json;
 
 use super::{explain, with_client};

@@ -13,14 +13,14 @@ use std::time::Duration;
 use admin_types::query::{Query, ROWS_MAX, Sort, Topic, WINDOW_MAX_S};
 use command_line::{Failure, Outcome, Output, TargetArgs, positive_duration, znode_path};
 use crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
-use tenancy_client::ensemble::{Ensemble, require_one};
-use tenancy_client::incidents::slow_json;
-use tenancy_client::load::{Answer, summary};
+use ops::reports::incidents::slow_json;
+use ops::reports::load::{Answer, summary};
 use tokio::time::sleep;
 
 use self::screen::Screen;
 use self::view::View;
 use crate::process::until_terminated;
+use crate::reports::{Ensemble, require_one};
 
 const SUSPEND: KeyEvent = KeyEvent::new(KeyCode::Char('z'), KeyModifiers::CONTROL);
 

@@ -3,11 +3,11 @@
 use admin_types::query::Query;
 use admin_types::report::Owner;
 use command_line::{Failure, Output, escape_controls};
+use ops::reports::load::Answer;
 use serde_json::json;
-use tenancy_client::ensemble::{Ensemble, require_one};
-use tenancy_client::load::Answer;
 
 use super::table::endpoint;
+use crate::reports::{Ensemble, require_one};
 
 pub(super) async fn print(
     ensemble: &mut Ensemble,

@@ -2,8 +2,8 @@
 
 use admin_types::slow::{KEPT_MINUTES, SlowRequest, THRESHOLD_MAX_MS};
 use command_line::{Failure, duration_with_unit, escape_controls, time_text};
-use tenancy_client::incidents::{remark, slow_requests};
-use tenancy_client::load::Answer;
+use ops::reports::incidents::{remark, slow_requests};
+use ops::reports::load::Answer;
 
 use super::table::{List, endpoint, number};
 

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use admin_types::report::{Client, Figures, Load, PathRow};
 use command_line::escape_controls;
-use tenancy_client::load::Answer;
+use ops::reports::load::Answer;
 
 const HEADINGS: [&str; 8] =
     ["READ/s", "WRITE/s", "IN B/s", "OUT B/s", "LIMIT/s", "CONNS", "WATCHES", "EPHEM"];

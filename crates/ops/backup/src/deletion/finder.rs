@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use ops::subtree::path::is_within;
 use proto::{CreateKind, ErrorCode, SessionId, Txn, TxnHeader, TxnRecord, Writer, Zxid, path};
-use subtree::path::is_within;
 
 use super::{Deletion, PAUSE_MAX_MS};
 

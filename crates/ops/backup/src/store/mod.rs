@@ -101,7 +101,7 @@ pub(crate) fn open(location: &str) -> Result<Arc<dyn Store>> {
 /// Refuses to write to a local directory that was probably meant as a remote place.
 pub(crate) fn check_destination(location: &str) -> Result<()> {
     let Some(path) = local_path(location).map(Path::new) else { return Ok(()) };
-    if let Err(why) = command_line::check_local_dir(path) {
+    if let Err(why) = ops::check_local_dir(path) {
         refuse!("{location} is neither a directory nor s3://BUCKET/PREFIX: {why}")
     }
     if location.starts_with("file://")

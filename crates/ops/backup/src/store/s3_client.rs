@@ -5,6 +5,7 @@ use std::{env, fs};
 
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key};
 use object_store::{BackoffConfig, Certificate, ClientConfigKey, ClientOptions, RetryConfig};
+use ops::admin_port;
 
 use crate::error::{Error, Result, refuse};
 
@@ -41,8 +42,8 @@ pub(super) fn build(location: &str, bucket: &str) -> Result<Clients> {
     }
     let endpoint = [Key::S3Endpoint, Key::Endpoint];
     if let Some(endpoint) = endpoint.iter().find_map(|key| builder.get_config_value(key)) {
-        let url = admin_client::Url::parse(&endpoint).ok();
-        match url.as_ref().map(admin_client::Url::scheme) {
+        let url = admin_port::Url::parse(&endpoint).ok();
+        match url.as_ref().map(admin_port::Url::scheme) {
             Some("https") => {}
             Some("http") => (builder, is_plain) = (builder.with_allow_http(true), true),
             _ => refuse!("AWS_ENDPOINT_URL must begin with http:// or https://"),

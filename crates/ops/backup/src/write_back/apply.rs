@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use client::{Client, CreateMode, Error, ErrorCode, NewNode, Op, Pending};
 use command_line::{Output, Progress};
+use ops::subtree;
 use proto::jute::Limits;
 use proto::{AclList, EphemeralType, Id, Stat};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use ops::subtree::path::{is_within, parent};
 use proto::{Txn, Zxid};
-use subtree::path::{is_within, parent};
 use tree::DataTree;
 
 use super::{NODE_BYTES, Node, Subtree, is_ephemeral};

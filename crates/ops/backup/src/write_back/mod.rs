@@ -19,9 +19,9 @@ use tree::{DataTree, NodeId};
 
 use crate::error::{Error, Result, refuse};
 pub(crate) use deleted::{Deleted, collect as collect_deleted};
+use ops::subtree::path::{is_within, join};
 pub(crate) use report::count;
 pub(crate) use run::{restore, restore_once};
-use subtree::path::{is_within, join};
 
 const SEQUENCE_STEPS_MAX: u32 = 10_000_000;
 /// In lists that may be half empty, with its action and its line of the report.

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use client::{Client, Error, ErrorCode};
 use command_line::{Output, Progress};
+use ops::subtree;
 use proto::{AclList, Data, Stat, path};
 
 use super::{Node, Subtree, WriteOptions, acl, count, join};

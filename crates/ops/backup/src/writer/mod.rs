@@ -10,15 +10,15 @@ mod snapshot;
 
 use std::time::Duration;
 
-use admin_client::{Error as AdminError, StatusCode};
 use command_line::Output;
+use ops::Backoff;
+use ops::admin_port::{Error as AdminError, StatusCode};
 use proto::Zxid;
 
 use crate::admin::{Admin, LogStream, Position, Status};
 use crate::error::{Error, Result, refuse};
 use crate::manifest::{Range, Snapshot};
 use crate::runtime::{self, is_stopping};
-use command_line::Backoff;
 pub(crate) use destination::Destination;
 use shipper::Shipper;
 use snapshot::Attempts;

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use admin_client::Error as AdminError;
-use command_line::{Backoff, Output, Progress};
+use command_line::{Output, Progress};
+use ops::Backoff;
+use ops::admin_port::Error as AdminError;
 
 use crate::admin::{Admin, SnapshotDownload};
 use crate::error::Result;

@@ -3,7 +3,7 @@ use std::io;
 use std::net::TcpStream;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use admin_client::{Method, Options, parse_url};
+use ops::admin_port::{Method, Options, parse_url};
 use serde_json::Value;
 
 /// A bound far above any real response.

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use client::{Acl, AclList, ErrorCode, Stat, perms};
 use history::{Reservation, acl_bytes};
-use subtree::path::{is_within, join, parent};
-use subtree::sequence::{self, DEFAULT_LIMIT, PLACEHOLDER};
-use subtree::{Kind, Record};
+use ops::subtree::path::{is_within, join, parent};
+use ops::subtree::sequence::{self, DEFAULT_LIMIT, PLACEHOLDER};
+use ops::subtree::{Kind, Record};
 
 use crate::error::{Error, Result};
 use crate::export::Export;

@@ -1,8 +1,8 @@
 //! The parts of the transactions of a copy or move, and their sizes.
 
 use client::{Acl, CreateMode, NewNode, Op};
-use subtree::path::join;
-use subtree::sequence;
+use ops::subtree::path::join;
+use ops::subtree::sequence;
 
 use super::plan::Node;
 

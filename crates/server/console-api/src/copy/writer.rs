@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use client::{Client, Error, ErrorCode, Stat};
 use history::Reservation;
-use subtree::sequence::counter;
+use ops::subtree::sequence::counter;
 
 use super::plan::{Action, Node, Plan};
 use super::transaction::{Part, deletion_bytes, move_bytes};

@@ -15,6 +15,7 @@ mod tree;
 use std::time::Duration;
 
 use client::{AclList, Client, NewNode};
+use ops::subtree;
 use reqwest::{Method, RequestBuilder, Response};
 use serde_json::{Value, json};
 use testkit::java::{ServerKind, ServerOptions};

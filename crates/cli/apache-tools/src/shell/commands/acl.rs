@@ -1,9 +1,9 @@
 use std::cell::Cell;
 
 use client::{Acl, AclList, Id};
+use ops::subtree::path::join;
+use ops::subtree::{self, Walk};
 use serde_json::json;
-use subtree::Walk;
-use subtree::path::join;
 
 use super::{Context, version};
 use crate::commons_cli::Arguments;

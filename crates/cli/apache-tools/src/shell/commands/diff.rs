@@ -5,9 +5,9 @@ use std::fs::File;
 use std::path::Path;
 
 use client::{Client, Options};
+use ops::subtree::path::walk_order;
+use ops::subtree::{Record, Walk};
 use serde_json::json;
-use subtree::path::walk_order;
-use subtree::{Record, Walk};
 
 use super::Context;
 use crate::commons_cli::Arguments;

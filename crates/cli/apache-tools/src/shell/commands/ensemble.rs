@@ -1,5 +1,6 @@
 use client::{Data, Reconfig};
 use config::Properties;
+use ops::subtree;
 use serde_json::json;
 
 use super::Context;

@@ -5,8 +5,8 @@ use std::io::{BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use command_line::Progress;
+use ops::subtree::{Export, Import, Imported, Record, sequence};
 use serde_json::json;
-use subtree::{Export, Import, Imported, Record, sequence};
 use tokio::task::spawn_blocking;
 
 use super::Context;

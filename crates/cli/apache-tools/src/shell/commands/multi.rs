@@ -1,6 +1,7 @@
 //! `multi`: the lines of a file as one transaction.
 
 use client::{Op, OpResult};
+use ops::subtree;
 use serde_json::json;
 
 use super::writes::{Create, set_data};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use client::{Client, CreateMode, Error, ErrorCode};
+use ops::subtree::Walk;
+use ops::subtree::path::join;
 use serde_json::json;
-use subtree::Walk;
-use subtree::path::join;
 
 use super::Context;
 use crate::commons_cli::Arguments;

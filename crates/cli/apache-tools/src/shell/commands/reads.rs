@@ -2,9 +2,9 @@ use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use client::{Error, ErrorCode};
+use ops::subtree::path::join;
+use ops::subtree::{self, Walk};
 use serde_json::json;
-use subtree::Walk;
-use subtree::path::join;
 
 use super::Context;
 use crate::commons_cli::Arguments;

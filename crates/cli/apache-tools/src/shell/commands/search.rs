@@ -1,8 +1,8 @@
 //! `tree` and `find`.
 
 use client::Stat;
+use ops::subtree::{self, Visited, Walk, matches_glob, path};
 use serde_json::json;
-use subtree::{Visited, Walk, matches_glob, path};
 
 use super::{Context, number};
 use crate::commons_cli::Arguments;

@@ -3,8 +3,8 @@ use std::time::Duration;
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, Engine};
 use client::clickhouse::{Change, Feature, REMOVED_NODES_MAX};
 use client::{AclList, CreateMode, ErrorCode, NewNode, Op};
+use ops::subtree::{self, Deletion};
 use serde_json::json;
-use subtree::Deletion;
 
 use super::{Context, acl, number, version, write_failure};
 use crate::commons_cli::Arguments;

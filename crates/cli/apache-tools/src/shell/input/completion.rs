@@ -1,12 +1,12 @@
 use std::time::Duration;
 
 use client::Client;
+use ops::subtree::path::join;
 use rustyline::completion::{Completer, Pair};
 use rustyline::highlight::Highlighter;
 use rustyline::hint::Hinter;
 use rustyline::validate::Validator;
 use rustyline::{Context, Helper};
-use subtree::path::join;
 use tokio::runtime::Handle;
 
 use crate::shell::catalog::COMMANDS;

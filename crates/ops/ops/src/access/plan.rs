@@ -1,0 +1,110 @@
+//! What a change does to clients, where that may come as a surprise.
+
+use rbac::{Alias, Document, Mode, Table};
+
+use super::Change;
+use super::report::Status;
+
+/// More paths or names than this are only counted.
+const LISTED_MAX: usize = 10;
+
+/// A sentence to show before a change is made.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Plan {
+    pub text: String,
+    /// Whether a script has to agree too, and not only a user at a terminal.
+    pub needs_consent: bool,
+}
+
+impl Plan {
+    pub(crate) fn of(
+        change: &Change,
+        old: &Document,
+        new: &Document,
+        status: &Status,
+    ) -> Option<Self> {
+        let plan = |text, needs_consent| Some(Plan { text, needs_consent });
+        match (old.mode == Mode::Enabled, new.mode == Mode::Enabled) {
+            (false, true) => return plan(enabling(new, status), true),
+            (true, false) => return plan(disabling(old), true),
+            (true, true) => {
+                if let Some(paths) = only_protected_by(old, new) {
+                    let text = format!(
+                        "no role would have a grant on {paths} any more, which OPENS it to every \
+                         client that its ACLs admit. To keep it closed, revoke the permissions \
+                         and leave the path"
+                    );
+                    return plan(text, true);
+                }
+                if let Some(paths) = only_protected_by(new, old) {
+                    return plan(
+                        format!("protecting {paths} from clients without a role there"),
+                        false,
+                    );
+                }
+            }
+            (false, false) => {}
+        }
+        match change {
+            Change::RemoveUser { name } => plan(format!("removing user {name}"), false),
+            Change::RemoveRole { name } => {
+                let users = old.users.values().filter(|user| user.roles.contains(name)).count();
+                plan(format!("removing role {name}; users who lose it: {users}"), false)
+            }
+            Change::AddUser { name, .. } | Change::GrantUser { name, .. }
+                if new.users[name].aliases.iter().any(is_every_address) =>
+            {
+                plan(
+                    format!("EVERY CLIENT is user {name} by its address, and has its roles"),
+                    false,
+                )
+            }
+            _ => None,
+        }
+    }
+}
+
+fn is_every_address(alias: &Alias) -> bool {
+    matches!(alias, Alias::Address(network) if network.prefix_len() == 0)
+}
+
+fn enabling(document: &Document, status: &Status) -> String {
+    let warning = match status.is_quorum_open {
+        true => {
+            ". The quorum ports need neither TLS nor SASL, so WHOEVER REACHES THEM can join as a server and bypass access control"
+        }
+        false => "",
+    };
+    let super_user = status.has_super_user.then_some("the super user");
+    format!(
+        "enabling access control, which protects {} from clients without a role there. The only \
+         administrators will be: {}{warning}",
+        list(document.granted_paths()).unwrap_or_else(|| "no path".to_owned()),
+        list(document.administrators().chain(super_user)).unwrap_or_else(|| "nobody".to_owned())
+    )
+}
+
+fn disabling(document: &Document) -> String {
+    format!(
+        "disabling access control, which OPENS {} to every client that its ACLs \
+         admit. Digest ACLs will match only the password that they were made with, and the ACL of / \
+         will decide again who can download and replace all data",
+        list(document.granted_paths()).unwrap_or_else(|| "no path".to_owned())
+    )
+}
+
+fn only_protected_by(one: &Document, other: &Document) -> Option<String> {
+    let other = Table::new(other.clone(), 0);
+    list(one.granted_paths().into_iter().filter(|path| other.protected_top(path).is_none()))
+}
+
+fn list<'a>(items: impl IntoIterator<Item = &'a str>) -> Option<String> {
+    let items: Vec<_> = items.into_iter().collect();
+    match items.len() {
+        0 => None,
+        1..=LISTED_MAX => Some(items.join(", ")),
+        count => {
+            Some(format!("{} and {} more", items[..LISTED_MAX].join(", "), count - LISTED_MAX))
+        }
+    }
+}

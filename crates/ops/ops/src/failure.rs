@@ -1,0 +1,128 @@
+use std::io;
+use std::path::Path;
+
+use client::ErrorCode;
+use serde_json::{Value, json};
+
+use crate::admin_port;
+
+/// From 124 on, these are the codes of `timeout(1)`.
+pub mod exit_code {
+    pub const FAILURE: u8 = 1;
+    /// The command line is invalid.
+    pub const USAGE: u8 = 2;
+    pub const LOCK_LOST: u8 = 123;
+    pub const TIMED_OUT: u8 = 124;
+    /// A failure of a command that otherwise exits with the status of its child.
+    pub const WRAPPER_FAILURE: u8 = 125;
+    pub const CANNOT_EXECUTE: u8 = 126;
+    pub const NOT_FOUND: u8 = 127;
+    /// The signal's number is added to this.
+    pub const SIGNAL_BASE: u8 = 128;
+}
+
+#[derive(Debug)]
+pub struct Failure {
+    /// Empty if there is nothing to report.
+    pub message: String,
+    pub exit_code: Option<u8>,
+    /// The server's error, if there is one.
+    pub code: Option<ErrorCode>,
+    /// The `code` of its JSON, if neither the server's error nor the exit code gives that.
+    pub name: Option<String>,
+}
+
+/// The `code` of a JSON error, in every command and on the admin port.
+pub fn code_name(code: ErrorCode) -> &'static str {
+    use ErrorCode::*;
+    match code {
+        NoNode => "no_node",
+        NoAuth => "no_permission",
+        BadVersion => "version_conflict",
+        NodeExists => "node_exists",
+        NotEmpty => "not_empty",
+        NoChildrenForEphemerals => "conflict",
+        BadArguments | MarshallingError | InvalidAcl | Unimplemented => "bad_request",
+        QuotaExceeded | ThrottledOp | SystemError => "limit",
+        AuthFailed | SessionClosedRequireSaslAuth => "not_signed_in",
+        ConnectionLoss | SessionExpired | SessionMoved | OperationTimeout | NotReadOnly => {
+            "no_quorum"
+        }
+        _ => "internal",
+    }
+}
+
+impl Failure {
+    pub fn new(message: impl Into<String>) -> Self {
+        Failure { message: message.into(), exit_code: None, code: None, name: None }
+    }
+
+    /// An option, a variable or a file of settings cannot be used.
+    pub fn invalid(message: impl Into<String>) -> Self {
+        Failure::new(message).named("bad_request")
+    }
+
+    pub fn named(self, name: &str) -> Self {
+        Failure { name: Some(name.to_owned()), ..self }
+    }
+
+    /// The nested object is the form of earlier releases.
+    pub fn to_json(&self) -> Value {
+        let name = self.name.as_deref().or(self.code.map(code_name));
+        let name = name.unwrap_or(match self.exit_code {
+            Some(exit_code::TIMED_OUT) => "timeout",
+            Some(exit_code::LOCK_LOST) => "lock_lost",
+            _ => "failed",
+        });
+        let nested = json!({ "code": self.code.map(ErrorCode::name), "message": self.message });
+        json!({ "code": name, "message": self.message, "error": nested })
+    }
+
+    pub fn with_exit_code(self, code: u8) -> Self {
+        Failure { exit_code: Some(code), ..self }
+    }
+
+    pub fn file(action: &str, path: &Path, error: &io::Error) -> Self {
+        Failure::new(format!("cannot {action} {}: {error}", path.display()))
+    }
+}
+
+impl From<recipes::Error> for Failure {
+    fn from(error: recipes::Error) -> Self {
+        let advice = match error.code() {
+            Some(ErrorCode::NoAuth) => {
+                "; an ACL or a missing role forbids this, pass credentials with --auth or see \
+                 oxkeeper access explain"
+            }
+            Some(ErrorCode::AuthFailed) => {
+                "; check --auth (for example digest:user:password) and the SASL settings"
+            }
+            Some(ErrorCode::NoChildrenForEphemerals) => "; use a path below persistent nodes",
+            _ => "",
+        };
+        Failure { code: error.code(), ..Failure::new(format!("{error}{advice}")) }
+    }
+}
+
+impl From<client::Error> for Failure {
+    fn from(error: client::Error) -> Self {
+        recipes::Error::from(error).into()
+    }
+}
+
+impl From<admin_port::Error> for Failure {
+    fn from(error: admin_port::Error) -> Self {
+        use admin_port::Error;
+        let is_lower_case =
+            |code: &&str| code.bytes().all(|it| it.is_ascii_lowercase() || it == b'_');
+        let name = match &error {
+            Error::Usage(_) => "bad_request",
+            Error::Io { .. } | Error::Ended { .. } => "unreachable",
+            Error::Refused { body, .. } => {
+                body["code"].as_str().filter(is_lower_case).unwrap_or("failed")
+            }
+            Error::Malformed { .. } => "failed",
+        };
+        Failure::new(error.to_string()).named(name)
+    }
+}

@@ -1,0 +1,120 @@
+//! Reads and changes the znode of the limits.
+
+use admin_types::Tenant;
+use admin_types::limits::{Document, Limits, NODE, TENANTS_MAX};
+use client::{Acl, AclList, Client, Error, ErrorCode, Id, NewNode, Op, perms};
+
+use crate::Failure;
+
+/// How often a change is tried while others change the node too.
+const ATTEMPTS: usize = 100;
+
+/// The document, and the node's version if it exists.
+pub async fn read(client: &Client) -> Result<(Document, Option<i32>), Failure> {
+    client.sync(NODE).await.map_err(explain)?;
+    let (data, stat) = match client.get(NODE).await {
+        Err(error) if error.code() == ErrorCode::NoNode => return Ok((Document::default(), None)),
+        result => result.map_err(explain)?,
+    };
+    let document = Document::parse(data.bytes().unwrap_or_default()).map_err(|why| {
+        Failure::new(format!(
+            "cannot use {NODE}: {why}. Correct it, or start afresh with: oxkeeper cli delete {NODE}"
+        ))
+    })?;
+    Ok((document, Some(stat.version)))
+}
+
+/// Replaces the limits of one tenant, and returns the new ones.
+pub async fn replace(
+    client: &Client,
+    tenant: &Tenant,
+    change: impl Fn(Limits) -> Limits,
+) -> Result<Limits, Failure> {
+    let change = |document: &mut Document| {
+        let limits = change(document.tenants.remove(tenant).unwrap_or_default());
+        if limits != Limits::default() {
+            document.tenants.insert(tenant.clone(), limits);
+        }
+        match document.tenants.len() <= TENANTS_MAX {
+            true => Ok(limits),
+            false => Err(Failure::new(format!(
+                "at most {TENANTS_MAX} tenants can have limits; remove one, or limit a common \
+                 parent or network instead"
+            ))),
+        }
+    };
+    update(client, change).await
+}
+
+/// Changes the document atomically.
+pub async fn update<T>(
+    client: &Client,
+    change: impl Fn(&mut Document) -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    for _ in 0..ATTEMPTS {
+        let (mut document, version) = read(client).await?;
+        let result = change(&mut document)?;
+        match write(client, &document, version).await {
+            Ok(()) => return Ok(result),
+            Err(error) if is_conflict(&error) => {}
+            Err(error) => return Err(explain(error)),
+        }
+    }
+    Err(Failure::new(format!("{NODE} keeps changing; try again")))
+}
+
+async fn write(client: &Client, document: &Document, version: Option<i32>) -> Result<(), Error> {
+    if *document == Document::default() {
+        return if version.is_some() { client.delete(NODE, version).await } else { Ok(()) };
+    }
+    let text = document.to_text();
+    if version.is_some() {
+        match client.set(NODE, text.as_bytes(), version).await {
+            // A Java or older server goes by the node's ACL, and may still let it be replaced.
+            Err(error) if error.code() == ErrorCode::NoAuth => {}
+            Err(error) => return Err(error),
+            Ok(_) => return protect(client).await,
+        }
+    }
+    let node = NewNode::from(text.as_bytes()).acl(node_acl());
+    let delete = version.map(|_| Op::Delete { path: NODE, version });
+    let ops: Vec<_> = delete.into_iter().chain([Op::Create { path: NODE, node }]).collect();
+    client.multi(&ops).await.map(drop)
+}
+
+/// Makes the node read-only. An earlier release may have created it open to all.
+async fn protect(client: &Client) -> Result<(), Error> {
+    if client.acl(NODE).await?.0 == node_acl() {
+        return Ok(());
+    }
+    match client.set_acl(NODE, &node_acl(), None).await {
+        // On a Java server: an operator has restricted the node already.
+        Err(error) if error.code() == ErrorCode::NoAuth => Ok(()),
+        result => result.map(drop),
+    }
+}
+
+/// Nobody may write. Oxkeeper lets administrators pass, and Java servers know no other protection.
+fn node_acl() -> AclList {
+    vec![Acl { perms: perms::READ, id: Id::new("world", "anyone") }].into()
+}
+
+fn is_conflict(error: &Error) -> bool {
+    matches!(error.code(), ErrorCode::BadVersion | ErrorCode::NodeExists | ErrorCode::NoNode)
+}
+
+fn explain(error: Error) -> Failure {
+    let message = match error.code() {
+        ErrorCode::NoAuth => {
+            "only an administrator may change limits, or read protected ones; pass --auth for the \
+             super user or for a user with the capability operate. The server's log has the exact \
+             reason"
+        }
+        ErrorCode::SystemError => {
+            "the server refuses this client, probably for a limit of connections; pass --auth \
+             with the credentials of an administrator"
+        }
+        _ => return error.into(),
+    };
+    Failure { code: Some(error.code()), ..Failure::new(message) }
+}

@@ -1,0 +1,87 @@
+//! Asks one server for its report.
+
+use std::time::Duration;
+
+use admin_types::query::{Query, ROUTE};
+use admin_types::report::Report;
+use admin_types::slow::THRESHOLD_ROUTE;
+use client::Client;
+use tokio::time::timeout;
+
+use super::incidents::{by_own_clock, now_ms};
+use super::load::{self, LoadError};
+use crate::admin_port::{self, AdminClient, Method, Url};
+
+/// A server that takes longer is marked, and the others are shown.
+const TIMEOUT: Duration = Duration::from_secs(8);
+
+/// A way to a server.
+pub enum Source {
+    ClientPort(Client),
+    AdminPort(AdminClient, Url),
+}
+
+/// What each server is asked.
+pub struct Question {
+    pub query: Query,
+    /// Is set first.
+    pub threshold_ms: Option<u32>,
+}
+
+impl Source {
+    /// The server's id if it has shown it, and the report or why there is none.
+    pub async fn ask(self, question: &Question) -> (Option<i64>, Result<Report, String>) {
+        let asking = async {
+            match &self {
+                Source::ClientPort(client) => {
+                    at_client_port(client, question).await.map_err(|error| error.to_string())
+                }
+                Source::AdminPort(admin, url) => at_admin_port(admin, url, question).await,
+            }
+        };
+        let late = |_| Err(format!("no answer within {} s", TIMEOUT.as_secs()));
+        let report = timeout(TIMEOUT, asking).await.unwrap_or_else(late);
+        let id = match (&report, &self) {
+            (Ok(report), _) => Some(report.server),
+            // A session's id begins with that of the server that made it, also on Java.
+            (Err(_), Source::ClientPort(client)) => {
+                Some(client.session().id.0).filter(|id| *id != 0).map(|id| (id >> 56) & 0xff)
+            }
+            (Err(_), Source::AdminPort(..)) => None,
+        };
+        (id, report)
+    }
+}
+
+async fn at_client_port(client: &Client, question: &Question) -> Result<Report, LoadError> {
+    if let Some(threshold_ms) = question.threshold_ms {
+        load::set_threshold(client, threshold_ms).await?;
+    }
+    load::ask(client, &question.query).await
+}
+
+async fn at_admin_port(
+    admin: &AdminClient,
+    url: &Url,
+    question: &Question,
+) -> Result<Report, String> {
+    let report = async {
+        if let Some(threshold_ms) = question.threshold_ms {
+            let request =
+                admin.request(Method::PUT, url, THRESHOLD_ROUTE).body(threshold_ms.to_string());
+            AdminClient::send(url, request).await?;
+        }
+        let request = admin.request(Method::GET, url, ROUTE).query(&question.query.pairs());
+        let asked_ms = now_ms();
+        Ok(by_own_clock(admin_port::json(AdminClient::send(url, request).await?).await?, asked_ms))
+    };
+    report.await.map_err(|error| match error {
+        admin_port::Error::Refused { status, .. } if status.as_u16() == 404 => {
+            format!("it has no route {ROUTE}: Apache ZooKeeper or an older Oxkeeper")
+        }
+        admin_port::Error::Refused { status, .. } if status.as_u16() == 400 => {
+            LoadError::Outdated.to_string()
+        }
+        error => error.to_string(),
+    })
+}
