@@ -9,10 +9,6 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs `work` on a runtime of its own, on this thread.
 pub fn block_on<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime =
-        runtime.map_err(|error| Failure::new(format!("cannot start the I/O runtime: {error}")))?;
-    let result = runtime.block_on(work);
-    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
-    result
+    ops::runtime::run(SHUTDOWN_TIMEOUT, work)
+        .map_err(|error| Failure::new(format!("cannot start the I/O runtime: {error}")))?
 }

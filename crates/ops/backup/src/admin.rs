@@ -7,6 +7,7 @@ use history::Stamp;
 use ops::admin_port::{
     self, AdminClient, Error as AdminError, Method, RequestBuilder, Response, StatusCode, Url,
 };
+use ops::runtime::wait_for;
 use proto::jute::Reader;
 use proto::{TxnHeader, Zxid};
 use serde::Deserialize;
@@ -14,7 +15,6 @@ use tokio::time::timeout;
 
 use crate::error::{Error, Result};
 use crate::manifest::Range;
-use crate::runtime::block_on;
 use crate::source::LIMITS;
 
 /// After this silence a server counts as down, so that a backup fails over soon.
@@ -82,7 +82,7 @@ impl Admin {
             Err(AdminError::Refused { status: StatusCode::NOT_FOUND, .. }) => {
                 Err(Error::Unsupported(self.name()))
             }
-            response => Ok(block_on(admin_port::json(response?))?),
+            response => Ok(wait_for(admin_port::json(response?))?),
         }
     }
 
@@ -123,7 +123,7 @@ impl Admin {
     }
 
     fn send(&self, request: RequestBuilder) -> Result<Response, AdminError> {
-        block_on(AdminClient::send(&self.url, request))
+        wait_for(AdminClient::send(&self.url, request))
     }
 }
 
@@ -245,7 +245,7 @@ impl Body {
     /// Returns whether there is more to read.
     fn fill(&mut self) -> Result<bool, AdminError> {
         while self.chunk.position() == self.chunk.get_ref().len() as u64 {
-            let next = block_on(async { timeout(self.timeout, self.response.chunk()).await });
+            let next = wait_for(async { timeout(self.timeout, self.response.chunk()).await });
             match next.map_err(|elapsed| AdminError::io(self.response.url(), &elapsed))? {
                 Ok(Some(chunk)) => self.chunk = Cursor::new(chunk.into()),
                 Ok(None) => return Ok(false),

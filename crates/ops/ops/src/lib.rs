@@ -19,6 +19,7 @@ pub mod limits;
 mod moment;
 mod path_checks;
 pub mod reports;
+pub mod runtime;
 pub mod subtree;
 mod text;
 

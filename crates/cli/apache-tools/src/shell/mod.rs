@@ -23,6 +23,7 @@ mod startup;
 mod tokenize;
 
 use std::process::ExitCode;
+use std::time::Duration;
 
 use console::Console;
 use interpreter::Shell;
@@ -34,14 +35,8 @@ pub fn main(words: impl IntoIterator<Item = String>, version: &str) -> ExitCode 
     let startup =
         Startup::parse(words).unwrap_or_else(|error| command_line::exit_with_usage(&error));
     let console = Console::new(startup.is_json);
-    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => {
-            console.stderr(format!("Cannot start the I/O runtime: {error}"));
-            return ExitCode::FAILURE;
-        }
-    };
-    let code = runtime.block_on(async {
+    // At the end, the input thread may still be blocked in a read, so it is not awaited.
+    let code = ops::runtime::run(Duration::ZERO, async {
         match Shell::start(startup, version, console).await {
             Ok(shell) => shell.run().await,
             Err(failure) => {
@@ -50,7 +45,11 @@ pub fn main(words: impl IntoIterator<Item = String>, version: &str) -> ExitCode 
             }
         }
     });
-    // The input thread may still be blocked in a read.
-    runtime.shutdown_background();
-    ExitCode::from(code)
+    match code {
+        Ok(code) => ExitCode::from(code),
+        Err(error) => {
+            console.stderr(format!("Cannot start the I/O runtime: {error}"));
+            ExitCode::FAILURE
+        }
+    }
 }

@@ -12,7 +12,7 @@ use crate::source::{Archive, resolve};
 use crate::verify::Verified;
 use crate::write_back::count;
 use crate::writer::{self, Destination, Options};
-use crate::{runtime, store};
+use crate::{stop, store};
 
 /// Adds what is new to the backup at `location`, once or until a signal.
 pub fn back_up(target: &Target, location: &str, options: Options) -> Result<()> {
@@ -20,10 +20,10 @@ pub fn back_up(target: &Target, location: &str, options: Options) -> Result<()> 
     let store = store::open(location)?;
     let new_dir =
         store::local_path(location).map(Path::new).filter(|dir| dir.is_relative() && !dir.exists());
-    let servers = Admin::all(&runtime::block_on(target.admin())?);
+    let servers = Admin::all(&ops::runtime::wait_for(target.admin())?);
     let mut destination = Destination::open(store, options.output)?;
     if options.follows {
-        runtime::catch_signals();
+        stop::catch_signals();
     }
     let result = writer::run(&servers, &mut destination, options);
     result.and(destination.release())?;

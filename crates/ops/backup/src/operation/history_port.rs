@@ -5,12 +5,12 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use command_line::{CLEANUP_TIMEOUT, ClientPort, Output, Target, parse_servers};
+use ops::runtime::wait_for;
 use proto::SessionId;
 
 use super::with_session;
 use crate::admin::{Admin, Status};
 use crate::error::{Error, Result, refuse};
-use crate::runtime::block_on;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Another server's client may end by chance with the same session id, but hardly so often in a row.
@@ -18,12 +18,12 @@ const PROBE_SESSIONS: usize = 3;
 
 /// Beside `--servers`, each URL of `OXKEEPER_ADMIN` counts only if it belongs to one of them.
 pub(super) fn choose(target: &Target, output: Output) -> Result<(Admin, Status)> {
-    let all = |it: &Target| Ok(Admin::all(&block_on(it.admin())?));
+    let all = |it: &Target| Ok(Admin::all(&wait_for(it.admin())?));
     let Some(with_variable) = target.with_admin_variable() else {
         return first_available(all(target)?);
     };
-    let port = block_on(with_variable.client_port(output))?;
-    let own = block_on(with_variable.admin_urls_of(&port)).unwrap_or_default();
+    let port = wait_for(with_variable.client_port(output))?;
+    let own = wait_for(with_variable.admin_urls_of(&port)).unwrap_or_default();
     let is_own = |admin: &Admin| own.contains(&admin.url);
     let by_process = || Ok(all(&with_variable)?.into_iter().filter(is_own).collect());
     let sources: [&dyn Fn() -> Result<Vec<Admin>>; 2] = [&by_process, &|| all(target)];
@@ -87,7 +87,7 @@ fn find_among_servers(mut admins: Vec<Admin>, port: &ClientPort, output: Output)
 pub(super) fn sees_sessions(admin: &Admin, port: &ClientPort, output: Output) -> Result<bool> {
     for _ in 0..PROBE_SESSIONS {
         let (session, is_seen) = with_session(port, output, |connection| {
-            let session = block_on(connection.connect())?.session().id;
+            let session = wait_for(connection.connect())?.session().id;
             Ok((session, has_session(admin, session)?))
         })?;
         if !is_seen || !sees_end(admin, session)? {

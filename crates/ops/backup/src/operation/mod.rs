@@ -7,6 +7,7 @@ mod restore;
 mod undelete;
 
 use command_line::{ClientPort, Connection, Output, Target};
+use ops::runtime::wait_for;
 
 pub use self::backup::{back_up, list, verify};
 pub use self::changes::StoredChanges;
@@ -15,7 +16,6 @@ pub(crate) use self::restore::{extract, origin};
 pub use self::undelete::RemoteUndelete;
 use crate::error::Result;
 use crate::replay::State;
-use crate::runtime::block_on;
 use command_line::time_text;
 
 /// Histories have full paths, and the chroot itself may be among the nodes to restore.
@@ -31,9 +31,9 @@ fn with_session<T>(
     output: Output,
     work: impl FnOnce(&Connection) -> Result<T>,
 ) -> Result<T> {
-    let connection = block_on(async { port.without_chroot().open(output) })?;
+    let connection = wait_for(async { port.without_chroot().open(output) })?;
     let result = work(&connection);
-    block_on(connection.close());
+    wait_for(connection.close());
     result
 }
 

@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use command_line::{Moment, Output, TargetArgs, escape_controls, time_text};
+use ops::runtime::wait_for;
 use proto::Zxid;
 use serde_json::json;
 use storage::DataDirs;
@@ -11,7 +12,6 @@ use storage::DataDirs;
 use super::{full_path, moment, with_session};
 use crate::error::{Error, Result, refuse};
 use crate::replay::{State, rebuild};
-use crate::runtime::block_on;
 use crate::source::{Archive, Files, Source, Span, resolve};
 use crate::write_back::{self, Origin, Subtree, WriteOptions, count};
 use crate::{data_dir, manifest, store};
@@ -97,8 +97,8 @@ impl Restore {
         let target = self.target.resolve()?;
         let path = &full_path(&target, path)?;
         let (source, zxid, span) = self.open_source(output)?;
-        with_session(&block_on(target.client_port(output))?, output, |connection| {
-            block_on(connection.connect())?;
+        with_session(&wait_for(target.client_port(output))?, output, |connection| {
+            wait_for(connection.connect())?;
             let state = self.rebuild(&*source, &span, zxid, Some(path), output)?;
             let (subtree, origin) = extract(state, path)?;
             write_back::restore(&subtree, &origin, connection, &self.write, false, output)

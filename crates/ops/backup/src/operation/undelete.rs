@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use command_line::{ClientPort, Connection, Moment, Output, TargetArgs, prompt};
+use ops::runtime::wait_for;
 use proto::Zxid;
 use serde_json::{Value, json};
 
@@ -10,7 +11,6 @@ use super::{full_path, history_port, with_session};
 use crate::admin::{Admin, Status};
 use crate::deletion::Deletion;
 use crate::error::{Error, Result, refuse};
-use crate::runtime::block_on;
 use crate::source::Server;
 use crate::undelete::{Search, Selection, Target, deletion_id};
 use crate::write_back::{self, WriteOptions};
@@ -41,7 +41,7 @@ impl RemoteUndelete {
         let is_unchecked = !target.has_servers() && status.clock.is_none();
         let port = match is_unchecked {
             true => target.client_port_at(&client_port(&admin, &status), false)?,
-            false => block_on(target.client_port_beside(&admin.url, output))?,
+            false => wait_for(target.client_port_beside(&admin.url, output))?,
         };
         // Behind a proxy or a port mapping, that port may be another ensemble's.
         if is_unchecked && !history_port::sees_sessions(&admin, &port, output)? {
@@ -112,8 +112,8 @@ impl RemoteUndelete {
 
 /// Returns the status once the server has caught up with its leader.
 fn connect(admin: &Admin, connection: &Connection, is_unchecked: bool) -> Result<Status> {
-    let client = block_on(connection.connect())?;
-    block_on(client.sync("/")).map_err(command_line::Failure::from)?;
+    let client = wait_for(connection.connect())?;
+    wait_for(client.sync("/")).map_err(command_line::Failure::from)?;
     let status = admin.status(&[("session", client.session().id.0.to_string())])?;
     // The port may have two addresses, and the one that was checked need not be the one in use.
     if is_unchecked && !status.has_session {

@@ -11,13 +11,13 @@ use futures_util::{StreamExt, TryStreamExt};
 use object_store::aws::AmazonS3;
 use object_store::path::Path;
 use object_store::{GetResult, ObjectStore, ObjectStoreExt, PutMode, PutResult, UpdateVersion};
+use ops::runtime::wait_for;
 
 use super::directory::LOCK;
 use super::s3_client::{self, Clients, is_certificate_refused};
 use super::{Lock, Store, Version};
 use crate::error::{Error, Result, refuse};
 use crate::manifest;
-use crate::runtime::block_on;
 
 /// Larger files are uploaded in parts of this size; S3 takes 10,000 parts.
 const PART_BYTES: usize = 16 << 20;
@@ -59,7 +59,7 @@ impl Bucket {
     }
 
     fn get(&self, name: &str) -> Result<Option<GetResult>> {
-        let get = |client: &AmazonS3| match block_on(client.get(&self.path(name))) {
+        let get = |client: &AmazonS3| match wait_for(client.get(&self.path(name))) {
             Err(object_store::Error::NotFound { .. }) => Ok(None),
             result => result.map(Some),
         };
@@ -72,7 +72,7 @@ impl Bucket {
     /// `None` if the condition of `mode` does not hold.
     fn put(&self, name: &str, bytes: Vec<u8>, mode: PutMode) -> Result<Option<PutResult>> {
         use object_store::Error::{AlreadyExists, Precondition};
-        match block_on(self.client.put_opts(&self.path(name), bytes.into(), mode.into())) {
+        match wait_for(self.client.put_opts(&self.path(name), bytes.into(), mode.into())) {
             Err(AlreadyExists { .. } | Precondition { .. }) => Ok(None),
             result => result.map(Some).map_err(self.failed("write", name)),
         }
@@ -94,7 +94,7 @@ impl Store for Bucket {
     }
 
     fn list(&self) -> Result<BTreeMap<String, u64>> {
-        let listed = block_on(self.client.list_with_delimiter(Some(&self.prefix)));
+        let listed = wait_for(self.client.list_with_delimiter(Some(&self.prefix)));
         let objects = listed.map_err(self.failed("list", ""))?.objects.into_iter();
         let objects = objects.filter(|object| object.location != self.prefix);
         Ok(objects.filter_map(|it| Some((it.location.filename()?.to_owned(), it.size))).collect())
@@ -114,16 +114,16 @@ impl Store for Bucket {
         // Most files are log segments, which take one request.
         parts.fill(2 * PART_BYTES)?;
         if parts.has_ended {
-            return block_on(self.client.put(&path, parts.buffer.into())).map(drop).map_err(failed);
+            return wait_for(self.client.put(&path, parts.buffer.into())).map(drop).map_err(failed);
         }
-        let mut upload = block_on(self.client.put_multipart(&path)).map_err(&failed)?;
+        let mut upload = wait_for(self.client.put_multipart(&path)).map_err(&failed)?;
         let mut send = || {
             while let Some(part) = parts.next_part()? {
-                block_on(async { upload.put_part(part.into()).await }).map_err(&failed)?;
+                wait_for(async { upload.put_part(part.into()).await }).map_err(&failed)?;
             }
-            block_on(upload.complete()).map(drop).map_err(&failed)
+            wait_for(upload.complete()).map(drop).map_err(&failed)
         };
-        send().inspect_err(|_| drop(block_on(upload.abort())))
+        send().inspect_err(|_| drop(wait_for(upload.abort())))
     }
 
     fn remove(&self, names: &[String]) -> Result<()> {
@@ -131,13 +131,13 @@ impl Store for Bucket {
             Err(object_store::Error::NotFound { .. }) => Ok(()),
             result => result.map_err(self.failed("remove", name)),
         };
-        block_on(stream::iter(names).map(remove).buffer_unordered(REMOVALS_IN_FLIGHT).try_collect())
+        wait_for(stream::iter(names).map(remove).buffer_unordered(REMOVALS_IN_FLIGHT).try_collect())
     }
 
     fn read_manifest(&self) -> Result<Option<(Vec<u8>, Version)>> {
         let Some(found) = self.get(manifest::NAME)? else { return Ok(None) };
         let version = self.version(found.meta.e_tag.clone())?;
-        let bytes = block_on(found.bytes()).map_err(self.failed("read", manifest::NAME))?;
+        let bytes = wait_for(found.bytes()).map_err(self.failed("read", manifest::NAME))?;
         Ok(Some((bytes.into(), version)))
     }
 
@@ -209,7 +209,7 @@ struct Download {
 impl Read for Download {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         while self.chunk.position() == self.chunk.get_ref().len() as u64 {
-            let Some(chunk) = block_on(self.chunks.next()) else {
+            let Some(chunk) = wait_for(self.chunks.next()) else {
                 // A stream may not be polled after its end.
                 self.chunks = stream::empty().boxed();
                 return Ok(0);

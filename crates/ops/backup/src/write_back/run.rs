@@ -4,13 +4,13 @@ use std::collections::HashSet;
 
 use client::ErrorCode;
 use command_line::{Connection, Failure, Output, prompt};
+use ops::runtime::wait_for;
 use serde_json::Value;
 
 use super::plan::{self, Action, Plan};
 use super::report::{Report, count};
 use super::{Origin, Restrictions, Subtree, WriteOptions, apply, forbidden};
 use crate::error::{Result, refuse};
-use crate::runtime::block_on;
 
 /// How often the work is resumed after a lost connection or another client's change.
 const ATTEMPTS: u32 = 6;
@@ -26,7 +26,7 @@ pub(crate) fn restore(
     output: Output,
 ) -> Result<()> {
     let make_plan = async |client| Plan::make(client, subtree, args, plan::WINDOW, output).await;
-    let plan = block_on(retry(connection, make_plan))?;
+    let plan = wait_for(retry(connection, make_plan))?;
     let (servers, mut origin) = (&connection.port.servers, origin.clone());
     origin.text = format!("{} on {servers}.", origin.text.trim_end_matches('.'));
     origin.json["servers"] = servers.as_str().into();
@@ -46,7 +46,7 @@ pub(crate) fn restore(
         return allowed.and(report.print_end(None));
     }
     let (mut attempt, known) = (0, plan.shortfalls());
-    let warnings = block_on(retry(connection, async |client| {
+    let warnings = wait_for(retry(connection, async |client| {
         attempt += 1;
         match attempt {
             1 => apply::apply(&client, &plan, attempt, output).await,
@@ -84,7 +84,7 @@ pub(crate) fn restore_once(
     let Restrictions { hidden_ancestors, memory, reply_bytes } = restrictions;
     // Each node takes two replies. The caller has room for those of one.
     let (ahead, replies) = memory.reserve_up_to(plan::WINDOW, 2 * reply_bytes);
-    let plan = block_on(Plan::make(client.clone(), subtree, args, 1 + ahead, output));
+    let plan = wait_for(Plan::make(client.clone(), subtree, args, 1 + ahead, output));
     let plan = plan.map_err(Failure::from)?;
     drop(replies);
     let is_restored = |action| matches!(action, Action::Create | Action::Finish { .. });
@@ -97,7 +97,7 @@ pub(crate) fn restore_once(
         check_whole(&report.shortfalls(), args, "nothing was changed", "partial=true")?;
     }
     if !args.dry_run && !plan.is_empty() {
-        let failed = block_on(apply::apply(client, &plan, 1, output)).map_err(Failure::from)?;
+        let failed = wait_for(apply::apply(client, &plan, 1, output)).map_err(Failure::from)?;
         check_whole(&failed, args, "the restore is incomplete", "partial=true")?;
         warnings = Some(failed);
     }

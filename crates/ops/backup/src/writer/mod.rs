@@ -18,7 +18,7 @@ use proto::Zxid;
 use crate::admin::{Admin, LogStream, Position, Status};
 use crate::error::{Error, Result, refuse};
 use crate::manifest::{Range, Snapshot};
-use crate::runtime::{self, is_stopping};
+use crate::stop::{self, is_stopping};
 pub(crate) use destination::Destination;
 use shipper::Shipper;
 use snapshot::Attempts;
@@ -123,7 +123,7 @@ impl Writer<'_> {
                 | Obstacle::Destination(error)
                 | Obstacle::Fatal(error) => return Err(error),
             };
-            runtime::sleep(pause);
+            stop::sleep(pause);
         }
         refuse!("stopped while the backup was not up to date{cause}")
     }

@@ -12,9 +12,9 @@ use super::{Destination, Options, compaction};
 use crate::admin::{Admin, LogItem, LogStream, Status};
 use crate::error::{Error, Result, refuse};
 use crate::manifest::{Manifest, Segment, Snapshot};
-use crate::runtime::is_stopping;
 use crate::segment;
 use crate::source::LIMITS;
+use crate::stop::is_stopping;
 
 /// How long transactions are collected before they are written.
 const LOCAL_INTERVAL: Duration = Duration::from_millis(250);

@@ -10,7 +10,7 @@ use ops::admin_port::Error as AdminError;
 use crate::admin::{Admin, SnapshotDownload};
 use crate::error::Result;
 use crate::manifest::{File, Manifest, Snapshot};
-use crate::runtime::is_stopping;
+use crate::stop::is_stopping;
 use crate::store::Store;
 
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(30), Duration::from_secs(1800));

@@ -85,8 +85,8 @@ fn get_path(host: &str, port: u16, path: &str, timeout: Duration) -> Option<Answ
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
     let url = parse_url(&format!("http://{host}:{port}")).ok()?;
     let client = Options::default().open(vec![url.clone()]).ok()?;
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
-    let answer = runtime.block_on(async {
+    // A name lookup that still hangs at the end is not awaited.
+    let answer = ops::runtime::run(Duration::ZERO, async {
         let mut response =
             client.request(Method::GET, &url, path).timeout(timeout).send().await.ok()?;
         let date = response.headers().get("date").and_then(|date| date.to_str().ok());
@@ -99,9 +99,7 @@ fn get_path(host: &str, port: u16, path: &str, timeout: Duration) -> Option<Answ
         }
         Some(Answer { date_ms: date.map(|date| date.timestamp().as_millisecond()), body })
     });
-    // A name lookup may still hang.
-    runtime.shutdown_background();
-    answer
+    answer.ok()?
 }
 
 fn body(answer: &Answer) -> Option<Value> {
