@@ -98,8 +98,8 @@ fn system_bundle() -> Option<PathBuf> {
     named.or_else(|| usual.into_iter().map(PathBuf::from).find(|path| path.is_file()))
 }
 
-/// Commands have no log.
-fn report_reload(error: &tls::ReloadError) {
+/// Reports unusable TLS files on standard error, because commands have no log.
+pub(crate) fn report_reload(error: &tls::ReloadError) {
     let _ = writeln!(io::stderr(), "{error}");
 }
 

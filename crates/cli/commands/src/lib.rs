@@ -154,7 +154,7 @@ impl Command {
                 execute_blocking("restore", args.target.json, |out| args.run(out))
             }
             Command::Undelete(args) => {
-                execute_blocking("undelete", args.target.json, |out| args.run(out))
+                execute_blocking("undelete", args.target.json, |out| Ok(args.run(out)?))
             }
         }
     }

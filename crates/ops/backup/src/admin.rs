@@ -25,31 +25,32 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// One server's admin port.
 #[derive(Clone)]
-pub(crate) struct Admin {
+pub struct Admin {
     client: AdminClient,
     pub url: Url,
 }
 
+/// The answer of `GET /backup/status`.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Status {
-    pub ensemble: Option<String>,
+pub struct Status {
+    pub(crate) ensemble: Option<String>,
     /// The id of a standalone server's history. Earlier releases send neither this nor `clock`.
-    pub history: Option<String>,
-    pub clock: Option<ServerClock>,
-    pub is_standalone: bool,
+    pub(crate) history: Option<String>,
+    pub(crate) clock: Option<ServerClock>,
+    pub(crate) is_standalone: bool,
     /// The first transaction whose digest was not that of the server's tree.
-    pub digest_mismatch: Option<Position>,
+    pub(crate) digest_mismatch: Option<Position>,
     #[serde(with = "crate::hex_zxid")]
-    pub applied: Zxid,
+    pub(crate) applied: Zxid,
     /// Oldest first.
-    pub snapshots: Vec<Position>,
+    pub(crate) snapshots: Vec<Position>,
     pub client_port: i32,
     /// Where that port is bound, unless that is everywhere.
     pub client_address: Option<String>,
     /// Whether the `session` of the query is connected to this server.
     pub has_session: bool,
     /// The position at the `time` of the query.
-    pub position: Option<Position>,
+    pub(crate) position: Option<Position>,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -62,6 +63,14 @@ pub(crate) struct ServerClock {
 
 #[derive(Debug, Clone, Copy, Deserialize)]
 pub(crate) struct Position(#[serde(with = "crate::hex_zxid")] pub Zxid);
+
+impl Status {
+    /// Whether the server is of a release that names its client port only in this status. Those
+    /// releases send no clock.
+    pub fn predates_port_discovery(&self) -> bool {
+        self.clock.is_none()
+    }
+}
 
 impl Admin {
     pub fn all(client: &AdminClient) -> Vec<Self> {
@@ -87,7 +96,7 @@ impl Admin {
     }
 
     /// The snapshot at `zxid`, or a current one.
-    pub fn snapshot(&self, zxid: Option<Zxid>) -> Result<SnapshotDownload> {
+    pub(crate) fn snapshot(&self, zxid: Option<Zxid>) -> Result<SnapshotDownload> {
         let query: Vec<_> = zxid.iter().map(|zxid| ("zxid", zxid.to_string())).collect();
         let body = Body::new(self.send(self.request("/backup/snapshot", &query))?);
         let mut frames = Frames { body, frame: Vec::new() };
@@ -99,7 +108,7 @@ impl Admin {
     }
 
     /// The transactions after a position: up to the present, or without end.
-    pub fn log(&self, after: Zxid, follows: bool) -> Result<LogStream, AdminError> {
+    pub(crate) fn log(&self, after: Zxid, follows: bool) -> Result<LogStream, AdminError> {
         let query = [("after", after.to_string()), ("follow", follows.to_string())];
         let response = self.send(self.request("/backup/log", &query))?;
         let header = |name| response.headers().get(name)?.to_str().ok();
@@ -113,7 +122,7 @@ impl Admin {
 
     /// Tells the server, for its metrics, that all before this heartbeat is stored. A failure shows
     /// there as a backup that gets old; an earlier release has no such route.
-    pub fn report(&self, time_ms: i64) {
+    pub(crate) fn report(&self, time_ms: i64) {
         let request = self.client.request(Method::POST, &self.url, "/backup/report");
         let _ = self.send(request.query(&[("time", time_ms)]).timeout(REPORT_TIMEOUT));
     }

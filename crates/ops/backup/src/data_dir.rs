@@ -11,7 +11,6 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use command_line::{Output, Progress};
 use proto::{TxnDigest, Zxid, ZxidDigest};
 use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
 use storage::vfs::{OsVfs, Vfs};
@@ -19,6 +18,7 @@ use storage::{Condition, DataDirs, EpochStore, Epochs, StateFile};
 use tree::SnapshotCursor;
 
 use crate::error::{Error, Result, refuse};
+use crate::observer::{Observer, Unit};
 use crate::replay::State;
 use crate::store::create_private_dir;
 
@@ -82,25 +82,25 @@ fn entries(dir: &Path) -> Result<Vec<PathBuf>> {
     listed.map_err(Error::io("list", dir))
 }
 
-/// Writes the directory, all of it or nothing, and returns the zxid that servers start at.
+/// Writes the directory, all of it or nothing. Servers will begin at the zxid `start`.
 pub(crate) fn write(
     dirs: &DataDirs,
     state: &mut State,
-    epoch: u32,
-    output: Output,
-) -> Result<Zxid> {
+    start: Zxid,
+    observer: &dyn Observer,
+) -> Result<()> {
     let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
     for dir in [&dirs.data_dir, &dirs.data_log_dir] {
         vfs.create_dir_all(dir).map_err(Error::io("create", dir))?;
     }
     let lock = dirs.lock(&vfs).map_err(|error| Error::Refused(error.to_string()))?;
     check_empty(dirs)?;
-    let (staged, start) = (dirs.data_dir.join(STAGED_DIR), Zxid::new(epoch, 0));
+    let staged = dirs.data_dir.join(STAGED_DIR);
     if staged.exists() {
         fs::remove_dir_all(&staged).map_err(Error::io("remove", &staged))?;
     }
     create_private_dir(&staged)?;
-    let written = write_snapshot(&vfs, &staged, state, start, output)
+    let written = write_snapshot(&vfs, &staged, state, start, observer)
         .and_then(|()| write_epochs(&vfs, &staged, state, start))
         .and_then(|()| publish(dirs, &staged));
     // A failed clean-up leaves only what the next restore ignores.
@@ -109,7 +109,7 @@ pub(crate) fn write(
     for dir in [&dirs.data_dir, &dirs.data_log_dir] {
         let _ = fs::remove_file(dir.join(LOCK_FILE));
     }
-    written.map(|()| start)
+    written
 }
 
 fn write_snapshot(
@@ -117,14 +117,14 @@ fn write_snapshot(
     dir: &Path,
     state: &mut State,
     start: Zxid,
-    output: Output,
+    observer: &dyn Observer,
 ) -> Result<()> {
     let plan = state.tree.begin_snapshot().expect("the tree has no other snapshot");
     let sessions: Vec<_> = state.sessions.iter().map(|(id, timeout)| (*id, *timeout)).collect();
     let options = SnapshotOptions { has_disk_alone: true, ..SnapshotOptions::default() };
     let mut writer =
         SnapshotWriter::create(vfs.clone(), dir, start, options, &sessions, &plan.acls)?;
-    let mut progress = Progress::new(output, "nodes written", Some(plan.nodes as u64));
+    let mut progress = observer.progress(Unit::NodesWritten, Some(plan.nodes as u64));
     let (mut cursor, mut is_done) = (SnapshotCursor::default(), false);
     while !is_done {
         let mut result = Ok(());

@@ -2,10 +2,10 @@ use std::fmt::Display;
 use std::io;
 use std::path::Path;
 
-use command_line::Failure;
+use ops::Failure;
 use ops::admin_port;
 
-pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
+pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {

@@ -6,15 +6,21 @@
 //! a running ensemble. [`writer`] makes backups, whose format is in [`manifest`] and [`segment`].
 //!
 //! Invariant: nothing is changed before the whole state to restore has been read and checked.
+//!
+//! Invariant: nothing here prints or asks. Plans and results are values, and progress goes to an
+//! [`Observer`].
 
 mod admin;
+mod changes;
+mod contents;
 mod data_dir;
 mod deletion;
 mod error;
 mod hex_zxid;
 mod manifest;
-mod operation;
+mod observer;
 mod replay;
+mod restore;
 mod segment;
 mod source;
 mod stop;
@@ -24,8 +30,17 @@ mod verify;
 mod write_back;
 mod writer;
 
-pub use error::Error;
-pub use operation::{RemoteUndelete, Restore, StoredChanges, back_up, list, verify};
-pub use undelete::{Undelete, deletion_id};
-pub use write_back::WriteOptions;
-pub use writer::Options as BackupOptions;
+pub use admin::{Admin, Status};
+pub use changes::StoredChanges;
+pub use contents::{Contents, RestorableRange, list};
+pub use deletion::Deletion;
+pub use error::{Error, Result};
+pub use observer::{Observer, Progress, Unit};
+pub use replay::Point;
+pub use restore::{DataDirOptions, DataDirPlan, Restore, RestoreOptions};
+pub use source::ServerHistory;
+pub use stop::request_stop;
+pub use undelete::{Search, Selection, Undelete, Undo, deletion_id};
+pub use verify::{Verified, verify};
+pub use write_back::{Origin, Plan, Recovered, Report, Subtree, WriteOptions, check_path};
+pub use writer::{BackedUp, Backup, Consent, Location, Options as BackupOptions, Removed};

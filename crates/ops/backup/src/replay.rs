@@ -1,18 +1,37 @@
 //! Rebuilds the tree of one moment from a snapshot and the transactions after it.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::ops::ControlFlow;
 
-use command_line::{Failure, Output, Progress};
 use ops::subtree::path::is_within;
+use ops::{Failure, time_text};
 use proto::{EphemeralRules, OpCode, SessionId, Txn, TxnHeader, TxnRecord, Zxid, path};
 use tree::{DataTree, Loader, Options, Watches};
 
 use crate::error::{Error, Result, refuse};
+use crate::observer::{Observer, Unit};
 use crate::source::{Source, Span, decode};
 
 /// About what a node takes besides its name and data.
 const NODE_BYTES: usize = 100;
+
+/// A position in a history.
+#[derive(Debug, Clone, Copy)]
+pub struct Point {
+    pub zxid: Zxid,
+    /// The time of that transaction, if it is known.
+    pub time_ms: Option<i64>,
+}
+
+impl fmt::Display for Point {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.time_ms {
+            Some(time_ms) => write!(f, "{} ({})", self.zxid, time_text(time_ms)),
+            None => self.zxid.fmt(f),
+        }
+    }
+}
 
 /// The tree and the sessions after a transaction.
 pub(crate) struct State {
@@ -45,9 +64,9 @@ pub(crate) fn rebuild(
     span: &Span,
     at: Zxid,
     scope: Option<&str>,
-    output: Output,
+    observer: &dyn Observer,
 ) -> Result<State> {
-    let state = replay_to(source, span, at, scope, output)?;
+    let state = replay_to(source, span, at, scope, observer)?;
     // Servers report the start of an epoch as their zxid until its first transaction.
     let exists = state.zxid == at || span.snapshots.contains(&at) || state.next == Some(at.next());
     if !exists {
@@ -67,13 +86,13 @@ fn replay_to(
     span: &Span,
     at: Zxid,
     scope: Option<&str>,
-    output: Output,
+    observer: &dyn Observer,
 ) -> Result<State> {
     let scope = scope.filter(|_| !source.needs_digests());
     let candidates: Vec<Zxid> = span.snapshots.iter().copied().filter(|it| *it <= at).collect();
     let mut first_error = None;
     for (index, snapshot) in candidates.iter().enumerate().rev() {
-        let mut state = match State::load(source, *snapshot, scope, output) {
+        let mut state = match State::load(source, *snapshot, scope, observer) {
             Ok(state) if state.fuzzy_until <= at => state,
             Ok(_) => continue,
             Err(error @ (Error::Admin(_) | Error::Command(Failure { code: Some(_), .. }))) => {
@@ -81,7 +100,7 @@ fn replay_to(
             }
             Err(error) => {
                 if index > 0 {
-                    output.note(&format!("{error}; trying an older snapshot"));
+                    observer.note(&format!("{error}; trying an older snapshot"));
                 }
                 first_error.get_or_insert(error);
                 continue;
@@ -91,13 +110,13 @@ fn replay_to(
         if !state.has_stated_end
             && index > 0
             && source.hold(2 * state.tree.memory_bytes()).is_ok()
-            && let Ok(mut older) = State::load(source, candidates[index - 1], scope, output)
-            && older.advance(source, at, output).is_ok()
+            && let Ok(mut older) = State::load(source, candidates[index - 1], scope, observer)
+            && older.advance(source, at, observer).is_ok()
             && older.check(source).is_ok()
         {
             return Ok(older);
         }
-        state.advance(source, at, output)?;
+        state.advance(source, at, observer)?;
         return Ok(state);
     }
     Err(first_error.unwrap_or_else(|| {
@@ -114,7 +133,7 @@ impl State {
         source: &dyn Source,
         zxid: Zxid,
         scope: Option<&str>,
-        output: Output,
+        observer: &dyn Observer,
     ) -> Result<Self> {
         let ephemeral = EphemeralRules { extended_types: true, emulate_353: false };
         let hash_seed = getrandom::u64().unwrap_or_default();
@@ -138,7 +157,7 @@ impl State {
             |error| Error::Refused(format!("snapshot {zxid} of {}: {error}", source.name()));
         state.sessions = reader.sessions().iter().copied().collect();
         let mut loader = Loader::new(options, reader.acls());
-        let mut progress = Progress::new(output, "nodes read", None);
+        let mut progress = observer.progress(Unit::NodesRead, None);
         let mut bytes = 0;
         while let Some(node) = reader.next_node()? {
             progress.add(1);
@@ -163,11 +182,16 @@ impl State {
     }
 
     /// Applies the transactions up to `at`.
-    pub fn advance(&mut self, source: &dyn Source, at: Zxid, output: Output) -> Result<()> {
+    pub fn advance(
+        &mut self,
+        source: &dyn Source,
+        at: Zxid,
+        observer: &dyn Observer,
+    ) -> Result<()> {
         if self.zxid >= at {
             return Ok(());
         }
-        let mut progress = Progress::new(output, "transactions replayed", None);
+        let mut progress = observer.progress(Unit::TransactionsReplayed, None);
         source.scan(self.zxid, &mut |header, txn| {
             if header.zxid > at {
                 self.next = Some(header.zxid);
@@ -178,6 +202,10 @@ impl State {
             progress.add(1);
             Ok(if header.zxid == at { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         })
+    }
+
+    pub fn point(&self) -> Point {
+        Point { zxid: self.zxid, time_ms: self.time_ms }
     }
 
     /// Refuses a tree that may not be the one which the servers had.

@@ -1,24 +1,39 @@
 //! Proves a backup by replaying all of it in memory.
 
-use command_line::Output;
-
+use crate::contents::Contents;
 use crate::error::{Error, Result, refuse};
 use crate::manifest::Range;
+use crate::observer::Observer;
 use crate::replay::State;
-use crate::source::{Archive, Source};
+use crate::source::{Archive, Source, resolve};
+use crate::store;
 
-#[derive(Debug, Default)]
-pub(crate) struct Verified {
+/// A backup that has passed, and how much was replayed for that.
+#[derive(Debug)]
+pub struct Verified {
+    pub contents: Contents,
     pub txns: u64,
     /// Of the newest state.
     pub nodes: usize,
 }
 
-pub(crate) fn verify(archive: &Archive, output: Output) -> Result<Verified> {
-    archive.check_files(output)?;
-    let mut verified = Verified::default();
+/// Checks every file, and replays the whole backup in memory.
+pub fn verify(location: &str, allows_gaps: bool, observer: &dyn Observer) -> Result<Verified> {
+    let archive = Archive::open(store::open(location)?)?;
+    resolve(&archive, None, observer)?;
+    archive.check_files(observer)?;
+    let mut verified = Verified { contents: Contents::of(&archive.manifest), txns: 0, nodes: 0 };
     for range in &archive.manifest.ranges {
-        verify_range(archive, range, &mut verified, output)?;
+        verify_range(&archive, range, &mut verified, observer)?;
+    }
+    if !allows_gaps && archive.manifest.ranges.len() > 1 {
+        let gap = |pair: &[Range]| format!("{} and {}", pair[0].last, pair[1].first().zxid);
+        let gaps: Vec<_> = archive.manifest.ranges.windows(2).map(gap).collect();
+        refuse!(
+            "gap in {location}: nothing between {} can be restored. All else is verified; \
+             --allow-gaps accepts that",
+            gaps.join(", or between ")
+        );
     }
     Ok(verified)
 }
@@ -28,17 +43,17 @@ fn verify_range(
     archive: &Archive,
     range: &Range,
     verified: &mut Verified,
-    output: Output,
+    observer: &dyn Observer,
 ) -> Result<()> {
     let mut expected = None;
     for (index, snapshot) in range.snapshots.iter().enumerate() {
-        let mut state = State::load(archive, snapshot.zxid, None, output)?;
+        let mut state = State::load(archive, snapshot.zxid, None, observer)?;
         if expected.is_some_and(|digest| digest != state.tree.digest()) {
             let problem = "differs from the tree that the snapshot and the log before it give";
             return Err(Error::damaged(archive.place(&snapshot.file), problem));
         }
         let end = range.snapshots.get(index + 1).map_or(range.last, |next| next.zxid);
-        state.advance(archive, end, output)?;
+        state.advance(archive, end, observer)?;
         if let Some(mismatch) = state.tree.first_digest_mismatch() {
             refuse!(
                 "digest mismatch at {} in {}: from there on, the backup does not give the tree that \

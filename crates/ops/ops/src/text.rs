@@ -13,6 +13,11 @@ pub fn escape_controls(text: &str) -> String {
     text.chars().map(escape).collect()
 }
 
+/// A number with its noun, such as "1 node" or "2 nodes".
+pub fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

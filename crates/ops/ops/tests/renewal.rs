@@ -43,7 +43,7 @@ async fn requests_use_renewed_files_and_survive_broken_ones() {
         cacert: Some(keys.path("ca.pem")),
         cert: Some(keys.path("client.crt")),
         key: Some(keys.path("client.key")),
-        auth: None,
+        ..Options::default()
     };
     let client = options.open(vec![url]).unwrap();
     let works = async || client.get_json::<bool>("/", &[]).await.is_ok();

@@ -20,7 +20,7 @@ pub use self::contexts::Contexts;
 pub use self::settings::Settings;
 pub(crate) use self::settings::TLS_DIR_VARIABLE;
 use crate::client_port::ClientPort;
-use crate::client_settings::ClientSettings;
+use crate::client_settings::{ClientSettings, report_reload};
 use crate::connection::Connection;
 use crate::output::Output;
 
@@ -258,7 +258,7 @@ impl Target {
 
     fn anonymous(&self) -> Options {
         let Settings { cacert, cert, key, .. } = self.settings.clone();
-        Options { auth: None, cacert, cert, key }
+        Options { auth: None, cacert, cert, key, on_reload_error: Some(report_reload) }
     }
 
     fn has_tls_files(&self) -> bool {

@@ -1,9 +1,16 @@
 //! `oxkeeper backup`, `backup list` and `backup verify`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use backup::BackupOptions;
-use command_line::{Failure, Output, TargetArgs};
+use backup::{Backup, BackupOptions, Consent, Contents, RestorableRange, Verified};
+use command_line::{Failure, Output, TargetArgs, prompt, time_text};
+use ops::counted;
+use ops::runtime::wait_for;
+use serde_json::{Value, json};
+
+use super::Terminal;
+use super::signals::catch_signals;
 
 /// A smaller number without a unit was hardly meant as seconds.
 const BARE_KEEP_MIN: Duration = Duration::from_secs(3600);
@@ -110,10 +117,8 @@ impl Args {
         }
         match self.inspection {
             None => self.back_up(location, output),
-            Some(Inspection::List(_)) => Ok(backup::list(location, output)?),
-            Some(Inspection::Verify { allow_gaps, .. }) => {
-                Ok(backup::verify(location, allow_gaps, output)?)
-            }
+            Some(Inspection::List(_)) => list(location, output),
+            Some(Inspection::Verify { allow_gaps, .. }) => verify(location, allow_gaps, output),
         }
     }
 
@@ -126,7 +131,90 @@ impl Args {
             ));
         }
         let keep = self.keep.map(|keep| keep.period);
-        let options = BackupOptions { follows: self.follow, keep, is_confirmed: self.yes, output };
-        Ok(backup::back_up(&self.target.resolve()?, location, options)?)
+        let options = BackupOptions { follows: self.follow, keep };
+        let target = self.target.resolve()?;
+        let place = backup::Location::new(location)?;
+        let servers = wait_for(target.admin())?;
+        let backup = Backup::open(place, Arc::new(Terminal(output)))?;
+        if self.follow {
+            catch_signals();
+        }
+        let result = backup.run(&servers, options, &|plan| self.ask(plan))?;
+        if let Some(dir) = &result.new_dir {
+            output.note(&format!("the backup is in the new directory {}", dir.display()));
+        }
+        let mut json = contents_json(location, &result.contents);
+        json["removed"] = json!(result.removed);
+        output.result(contents_text(&result.contents), &json)
     }
+
+    fn ask(&self, plan: &str) -> Consent {
+        if self.yes {
+            return Consent::Given;
+        }
+        match prompt::agrees(&format!("{plan}. Proceed? [y/N]")) {
+            Some(true) => Consent::Given,
+            Some(false) => Consent::Refused,
+            None => Consent::NobodyToAsk,
+        }
+    }
+}
+
+fn list(location: &str, output: Output) -> Result<(), Failure> {
+    let contents = backup::list(location)?;
+    output.result(contents_text(&contents), &contents_json(location, &contents))
+}
+
+fn verify(location: &str, allows_gaps: bool, output: Output) -> Result<(), Failure> {
+    let Verified { contents, txns, nodes } =
+        backup::verify(location, allows_gaps, &Terminal(output))?;
+    let mut json = contents_json(location, &contents);
+    json["verified"] = true.into();
+    json["transactions"] = txns.into();
+    json["nodes"] = nodes.into();
+    json["digest_mismatches"] = 0.into();
+    let text = format!(
+        "{}\nVerified: {} replayed, {} at the end.",
+        contents_text(&contents),
+        counted(txns as usize, "transaction"),
+        counted(nodes, "node")
+    );
+    output.result(text, &json)
+}
+
+fn contents_text(contents: &Contents) -> String {
+    if contents.ranges.is_empty() {
+        return "Nothing can be restored yet.".to_owned();
+    }
+    let lines: Vec<_> = contents.ranges.iter().map(range_text).collect();
+    lines.join("\nGap: nothing in between can be restored\n")
+}
+
+fn range_text(range: &RestorableRange) -> String {
+    let RestorableRange { first, last, bytes, .. } = range;
+    format!(
+        "Restorable: {first} to {last} ({} to {}); {}, {}, {bytes} bytes",
+        time_text(range.from_ms),
+        time_text(range.until_ms),
+        counted(range.snapshots.len(), "snapshot"),
+        counted(range.files, "file")
+    )
+}
+
+fn contents_json(location: &str, contents: &Contents) -> Value {
+    let ranges: Value = contents.ranges.iter().map(range_json).collect();
+    json!({ "backup": location, "ensemble": contents.ensemble, "ranges": ranges })
+}
+
+fn range_json(range: &RestorableRange) -> Value {
+    let snapshots: Vec<_> = range.snapshots.iter().map(ToString::to_string).collect();
+    json!({
+        "first_zxid": range.first.to_string(),
+        "last_zxid": range.last.to_string(),
+        "first_time": time_text(range.from_ms),
+        "last_time": time_text(range.until_ms),
+        "snapshots": snapshots,
+        "files": range.files,
+        "bytes": range.bytes,
+    })
 }

@@ -1,12 +1,18 @@
-//! `oxkeeper backup`, `restore` and `undelete`: the options of the crate `backup`.
+//! `oxkeeper backup`, `restore` and `undelete`: options, questions and output. The crate `backup`
+//! does the work.
 
 mod back_up;
+mod history_port;
 mod restore;
+mod signals;
+mod terminal;
 mod undelete;
+mod write_back;
 
 pub use back_up::Args as BackupArgs;
 use backup::WriteOptions;
 pub use restore::Args as RestoreArgs;
+pub(crate) use terminal::Terminal;
 pub use undelete::Args as UndeleteArgs;
 
 #[derive(Debug, clap::Args)]
@@ -32,9 +38,9 @@ struct WriteArgs {
     partial: bool,
 }
 
-impl From<WriteArgs> for WriteOptions {
-    fn from(args: WriteArgs) -> Self {
-        let WriteArgs { dry_run, yes, overwrite, prune, max_sequence_steps, partial } = args;
-        WriteOptions { dry_run, yes, overwrite, prune, max_sequence_steps, partial }
+impl WriteArgs {
+    fn options(&self) -> WriteOptions {
+        let WriteArgs { dry_run, overwrite, prune, max_sequence_steps, partial, .. } = *self;
+        WriteOptions { dry_run, overwrite, prune, max_sequence_steps, partial }
     }
 }

@@ -1,12 +1,16 @@
 //! `oxkeeper restore`
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use backup::Restore;
+use backup::{DataDirOptions, DataDirPlan, Restore, RestoreOptions};
 use clap::ArgGroup;
-use command_line::{Failure, Moment, Output, TargetArgs};
+use command_line::{Failure, Moment, Output, TargetArgs, time_text};
+use ops::counted;
+use ops::runtime::wait_for;
+use serde_json::json;
 
-use super::WriteArgs;
+use super::write_back::{self, NeedsYes, full_path, with_session};
+use super::{Terminal, WriteArgs};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -58,20 +62,92 @@ pub struct Args {
 
 impl Args {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let restore = Restore {
-            from: self.from,
-            from_log_dir: self.from_log_dir,
+        let from = RestoreOptions {
+            from: self.from.clone(),
+            from_log_dir: self.from_log_dir.clone(),
             at: self.at,
             needed_files_only: self.needed_files_only,
             allow_unverified: self.allow_unverified,
-            data_dir: self.data_dir,
-            data_log_dir: self.data_log_dir,
+        };
+        match &self.data_dir {
+            Some(data_dir) => self.restore_data_dir(&from, data_dir, output),
+            None => self.restore_subtree(&from, output),
+        }
+    }
+
+    fn restore_subtree(&self, from: &RestoreOptions, output: Output) -> Result<(), Failure> {
+        let target = self.target.resolve()?;
+        let path = full_path(&target, self.path.as_deref().unwrap_or_default())?;
+        let terminal = Terminal(output);
+        let restore = Restore::open(from, &terminal)?;
+        let port = wait_for(target.client_port(output))?;
+        with_session(&port, output, |connection| {
+            // A wrong address should show before the long replay.
+            wait_for(connection.connect())?;
+            let recovered = restore.subtree(&path)?;
+            write_back::run(recovered, connection, &self.write, NeedsYes::IfMostIsDeleted, output)?;
+            Ok(())
+        })?;
+        Ok(())
+    }
+
+    fn restore_data_dir(
+        &self,
+        from: &RestoreOptions,
+        data_dir: &Path,
+        output: Output,
+    ) -> Result<(), Failure> {
+        let to = DataDirOptions {
+            data_dir: data_dir.to_owned(),
+            data_log_dir: self.data_log_dir.clone(),
             expire_sessions: self.expire_sessions,
             epoch: self.epoch,
-            path: self.path,
-            write: self.write.into(),
-            target: self.target,
+            dry_run: self.write.dry_run,
         };
-        Ok(restore.run(output)?)
+        let mut plan = DataDirPlan::new(from, to, &Terminal(output))?;
+        if !self.write.dry_run {
+            plan.apply(&Terminal(output))?;
+        }
+        self.print_data_dir(&plan, data_dir, output)
+    }
+
+    fn print_data_dir(
+        &self,
+        plan: &DataDirPlan,
+        data_dir: &Path,
+        output: Output,
+    ) -> Result<(), Failure> {
+        let DataDirPlan { requested, start, .. } = plan;
+        if plan.is_of_ensemble && matches!(self.at, Some(Moment::Age(_))) {
+            output.note(&format!("warning: other members need the same moment: --at {requested}"));
+        }
+        if let Some(document) = plan.users_and_roles() {
+            output.note(&format!(
+                "users, passwords and roles are those of that moment: access control is {}, with {}",
+                document.mode.name(),
+                counted(document.users.len(), "user")
+            ));
+        }
+        let point = plan.point();
+        let nodes = plan.nodes();
+        let epoch = start.epoch();
+        let text = format!(
+            "{} {} and {} as of {point} to {}.\nServers start at {start} (epoch {epoch}).",
+            if self.write.dry_run { "Would restore" } else { "Restored" },
+            counted(nodes, "node"),
+            counted(plan.sessions(), "session"),
+            data_dir.display()
+        );
+        let json = json!({
+            "data_dir": data_dir.to_string_lossy(),
+            "dry_run": self.write.dry_run,
+            "zxid": point.zxid.to_string(),
+            "time": point.time_ms.map(time_text),
+            "nodes": nodes,
+            "sessions": plan.sessions(),
+            "start_zxid": start.to_string(),
+            "epoch": epoch,
+        });
+        output.result(text, &json)
     }
 }

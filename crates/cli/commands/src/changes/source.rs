@@ -6,6 +6,7 @@ use backup::StoredChanges;
 use command_line::{Failure, Output, TargetArgs, block_on, write_stdout};
 
 use super::feed::{Feed, Printer};
+use crate::backup::Terminal;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SourceArgs {
@@ -70,7 +71,7 @@ fn print_stored(
     output: Output,
 ) -> Result<u64, Failure> {
     let mut count = 0;
-    stored.read(output, &mut |json| {
+    stored.read(&Terminal(output), &mut |json| {
         let change = serde_json::from_str(json).map_err(|error| Failure::new(error.to_string()))?;
         let mut text = String::new();
         printer.print(&change, json, &mut text);

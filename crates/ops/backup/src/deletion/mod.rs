@@ -10,20 +10,20 @@ mod tests;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use command_line::{Output, Progress, escape_controls, time_text};
+use ops::{counted, escape_controls, time_text};
 use proto::{SessionId, Writer, Zxid};
 use serde_json::{Value, json};
 
 use crate::error::Result;
+use crate::observer::{Observer, Unit};
 use crate::source::{Source, Span, decode};
-use crate::write_back::count;
 use finder::Finder;
 
 /// Deletes that are further apart never belong together.
 const PAUSE_MAX_MS: i64 = 60_000;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Deletion {
+pub struct Deletion {
     /// The position just before it began.
     pub before: Zxid,
     /// Its first transaction, by which users name it.
@@ -89,9 +89,9 @@ pub(crate) fn find(
     span: &Span,
     root: &str,
     wanted: Option<Wanted<'_>>,
-    output: Output,
+    observer: &dyn Observer,
 ) -> Result<Vec<Deletion>> {
-    let mut progress = Progress::new(output, "transactions searched", None);
+    let mut progress = observer.progress(Unit::TransactionsSearched, None);
     let mut snapshots = if wanted.is_some() { 1 } else { span.snapshots.len() };
     loop {
         let first = span.snapshots.len().saturating_sub(snapshots);
@@ -121,7 +121,7 @@ pub(crate) fn last_of_path(deletions: &[Deletion]) -> Option<&Deletion> {
 
 impl Deletion {
     pub fn text(&self) -> String {
-        let (nodes, time) = (count(self.nodes, "node"), time_text(self.time_ms));
+        let (nodes, time) = (counted(self.nodes, "node"), time_text(self.time_ms));
         let top = self.top.as_ref().map(|top| format!(", in {}", escape_controls(top)));
         let (session, top) = (self.sessions[0], top.unwrap_or_default());
         let writer = self.writer.as_ref().map(|writer| {

@@ -3,13 +3,13 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
-use command_line::{Output, Progress};
 use proto::Zxid;
 use storage::snapshot::SnapshotReader;
 
 use super::{Source, Span, Visitor, read_snapshot, scan_to_time};
 use crate::error::{Error, Result, refuse};
 use crate::manifest::{self, File, Manifest, Range, Segment};
+use crate::observer::{Observer, Unit};
 use crate::segment;
 use crate::store::{Store, open_checked, read_checked};
 
@@ -61,10 +61,10 @@ impl Archive {
     }
 
     /// Checks the listing and the checksum of every file.
-    pub fn check_files(&self, output: Output) -> Result<()> {
+    pub fn check_files(&self, observer: &dyn Observer) -> Result<()> {
         self.check_listing()?;
         let total = self.manifest.files().map(|file| file.bytes).sum();
-        let mut progress = Progress::new(output, "bytes checked", Some(total));
+        let mut progress = observer.progress(Unit::BytesChecked, Some(total));
         for file in self.manifest.files() {
             match open_checked(&*self.store, file)? {
                 Some(checked) => checked.for_each_chunk(|it| progress.add(it.len() as u64))?,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use command_line::{Output, time_text};
+use ops::time_text;
 use proto::jute::Reader;
 use proto::{TxnHeader, Zxid};
 use storage::log::{LogChain, LogReader, select_logs};
@@ -15,12 +15,13 @@ use storage::{EpochStore, NamedFile, State, StateFile};
 
 use super::{LIMITS, Source, Span, Visitor};
 use crate::error::{Error, Result, refuse};
+use crate::observer::Observer;
 
 /// A record that is being written looks like damage for a moment.
 const TAIL_ATTEMPTS: u32 = 4;
 const TAIL_PAUSE: Duration = Duration::from_millis(50);
 
-pub(crate) struct Files {
+pub(crate) struct Files<'a> {
     snap_dir: PathBuf,
     log_dir: PathBuf,
     snapshots: Vec<NamedFile>,
@@ -34,7 +35,7 @@ pub(crate) struct Files {
     missing_end: Option<String>,
     /// Of an ensemble member, the last zxid that is known to be committed.
     committed: Option<Zxid>,
-    output: Output,
+    observer: &'a dyn Observer,
 }
 
 /// `version-2` below a directory, or the directory itself.
@@ -42,14 +43,18 @@ fn version_dir(dir: &Path) -> PathBuf {
     Some(dir.join("version-2")).filter(|below| below.is_dir()).unwrap_or_else(|| dir.to_owned())
 }
 
-impl Files {
+impl<'a> Files<'a> {
     pub fn is_data_dir(dir: &Path) -> bool {
         let dir = version_dir(dir);
         let has = |files: storage::Result<Vec<NamedFile>>| files.is_ok_and(|it| !it.is_empty());
         has(storage::snapshots(&OsVfs, &dir)) || has(storage::logs(&OsVfs, &dir))
     }
 
-    pub fn open(data_dir: &Path, log_dir: Option<&Path>, output: Output) -> Result<Self> {
+    pub fn open(
+        data_dir: &Path,
+        log_dir: Option<&Path>,
+        observer: &'a dyn Observer,
+    ) -> Result<Self> {
         let (snap_dir, log_dir) = (version_dir(data_dir), version_dir(log_dir.unwrap_or(data_dir)));
         // In this order, each is no newer than what is read after it.
         let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
@@ -73,7 +78,7 @@ impl Files {
         };
         for stray in select_logs(&OsVfs, &logs, newest, LIMITS).strays {
             let path = stray.path.display();
-            output.note(&format!("ignoring {path}, which does not fit the other logs"));
+            observer.note(&format!("ignoring {path}, which does not fit the other logs"));
             logs.retain(|log| *log != stray);
         }
         let (end, damage) = log_end(without_final_repeats(&logs));
@@ -99,7 +104,7 @@ impl Files {
             snapshots,
             logs,
             missing_end,
-            output,
+            observer,
         })
     }
 
@@ -129,7 +134,7 @@ impl Files {
 
     pub fn warn_if_uncommitted(&self, zxid: Zxid) {
         if let Some(committed) = self.committed.filter(|committed| *committed < zxid) {
-            self.output.note(&format!(
+            self.observer.note(&format!(
                 "these are the files of an ensemble member, which do not say whether the \
                  transactions after {committed} were committed; they are included"
             ));
@@ -200,7 +205,7 @@ fn read_headers(log: &Path, mut each: impl FnMut(TxnHeader)) -> storage::Result<
     Ok(())
 }
 
-impl Source for Files {
+impl Source for Files<'_> {
     fn name(&self) -> String {
         self.snap_dir.display().to_string()
     }
@@ -257,7 +262,7 @@ impl Source for Files {
             self.check_end()?;
             // Fails if a snapshot has later transactions, whose times are unknown.
             super::scan_to_time(self, self.last_logged, time_ms)?;
-            self.output.note(&format!("the last transaction here is of {}", time_text(end_ms)));
+            self.observer.note(&format!("the last transaction here is of {}", time_text(end_ms)));
             return Ok(Some(self.span.last));
         }
         let first = |log: &NamedFile| first_header(&log.path);

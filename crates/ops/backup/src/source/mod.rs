@@ -10,19 +10,19 @@ use std::io::{self, Read};
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use command_line::Output;
+use ops::{Moment, time_text};
 use proto::jute::{Limits, Reader};
 use proto::{TxnHeader, TxnRecord, Zxid};
 use storage::snapshot::{Compression, SnapshotReader};
 use storage::vfs::OsVfs;
 
 use crate::error::{Error, Result, refuse};
-use command_line::{Moment, time_text};
+use crate::observer::Observer;
 
 pub(crate) use archive::Archive;
 pub(crate) use files::Files;
 pub(crate) use own::{OwnHistory, history_failure};
-pub(crate) use server::Server;
+pub use server::ServerHistory;
 
 /// The writer's `jute.maxbuffer` is unknown. This is the most that the client library receives.
 pub(crate) const LIMITS: Limits = Limits { max_buffer_bytes: 64 << 20, extra_bytes: 64 << 20 };
@@ -103,7 +103,7 @@ impl Span {
 pub(crate) fn resolve(
     source: &dyn Source,
     point: Option<Moment>,
-    output: Output,
+    observer: &dyn Observer,
 ) -> Result<(Zxid, Span)> {
     let spans = source.spans();
     let Some(newest) = spans.last() else {
@@ -112,7 +112,7 @@ pub(crate) fn resolve(
     let point = point.unwrap_or(Moment::Zxid(newest.last));
     let zxid = match point {
         Moment::Zxid(zxid) => Some(zxid),
-        Moment::Time(time_ms) | Moment::Age(time_ms) => moment::zxid_at(source, time_ms, output)?,
+        Moment::Time(time_ms) | Moment::Age(time_ms) => moment::zxid_at(source, time_ms, observer)?,
     };
     let span = zxid.and_then(|zxid| spans.iter().find(|span| span.contains(zxid)));
     let Some(found) = zxid.zip(span.cloned()) else {

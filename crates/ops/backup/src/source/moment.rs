@@ -3,17 +3,22 @@
 
 use std::ops::ControlFlow;
 
-use command_line::{Output, time_text};
 use jiff::Timestamp;
+use ops::{counted, time_text};
 use proto::Zxid;
 
 use super::{Source, Span};
 use crate::error::{Error, Result, refuse};
+use crate::observer::Observer;
 
 const CANDIDATES_MAX: usize = 10;
 
 /// The last transaction up to a time; `None` if the time is outside the history.
-pub(super) fn zxid_at(source: &dyn Source, time_ms: i64, output: Output) -> Result<Option<Zxid>> {
+pub(super) fn zxid_at(
+    source: &dyn Source,
+    time_ms: i64,
+    observer: &dyn Observer,
+) -> Result<Option<Zxid>> {
     let (spans, now_ms) = (source.spans(), Timestamp::now().as_millisecond());
     let mut search = Search::new(time_ms, now_ms);
     for span in &spans {
@@ -24,9 +29,9 @@ pub(super) fn zxid_at(source: &dyn Source, time_ms: i64, output: Output) -> Resu
         return Ok(None);
     }
     if let Some((zxid, count)) = search.same_second {
-        output.note(&format!(
+        observer.note(&format!(
             "{time} is the start of that second; --at {zxid} includes the {} made during it",
-            crate::write_back::count(count, "transaction")
+            counted(count, "transaction")
         ));
     }
     let Some(step) = search.step_back else {
@@ -44,7 +49,7 @@ pub(super) fn zxid_at(source: &dyn Source, time_ms: i64, output: Output) -> Resu
     match &search.finish()[..] {
         [] => refuse!("{step}, so {time} is not in {}. Pass a zxid to --at", source.name()),
         [only] if only.is_certain => {
-            output.note(&format!("{step}; times in the future were ignored"));
+            observer.note(&format!("{step}; times in the future were ignored"));
             Ok(Some(only.zxid))
         }
         several => {

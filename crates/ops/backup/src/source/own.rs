@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::ErrorCode;
-use command_line::Failure;
 use history::{Account, History, Reservation};
+use ops::Failure;
 use proto::jute::Reader;
 use proto::{TxnHeader, Zxid};
 use storage::NamedFile;

@@ -7,21 +7,21 @@ use super::{Source, Span, Visitor, read_snapshot};
 use crate::admin::{Admin, LogItem, Status};
 use crate::error::Result;
 
-pub(crate) struct Server {
+pub struct ServerHistory {
     admin: Admin,
     span: Option<Span>,
 }
 
-impl Server {
+impl ServerHistory {
     /// The history up to the moment of `status`.
     pub fn new(admin: Admin, status: &Status) -> Self {
         let snapshots: Vec<Zxid> = status.snapshots.iter().map(|position| position.0).collect();
         let span = Span { snapshots, last: status.applied, times_ms: None };
-        Server { admin, span: Some(span).filter(|span| !span.snapshots.is_empty()) }
+        ServerHistory { admin, span: Some(span).filter(|span| !span.snapshots.is_empty()) }
     }
 }
 
-impl Source for Server {
+impl Source for ServerHistory {
     fn name(&self) -> String {
         self.admin.name()
     }

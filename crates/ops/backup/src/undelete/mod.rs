@@ -6,17 +6,17 @@ use std::path::Path;
 use std::sync::Arc;
 
 use client::{AclList, Client, ErrorCode};
-use command_line::{Failure, Output};
 use history::{Account, History, Revocations};
+use ops::Failure;
 use proto::Zxid;
 use serde_json::{Value, json};
 
 use crate::error::Result;
+use crate::observer::Silent;
 use crate::source::{OwnHistory, history_failure};
-use crate::write_back::{self, Restrictions, Subtree, WriteOptions};
-pub use search::deletion_id;
+use crate::write_back::{self, Recovered, Restrictions, Subtree, WriteOptions};
 use search::newest_as_json;
-pub(crate) use search::{Search, Selection, Target};
+pub use search::{Search, Selection, Undo, deletion_id};
 
 /// An undelete inside a server's process.
 pub struct Undelete<'a> {
@@ -46,26 +46,26 @@ impl Undelete<'_> {
     ) -> Result<Value, Failure> {
         let bad =
             |text: String| Failure { code: Some(ErrorCode::BadArguments), ..Failure::new(text) };
-        let target = match (self.at, self.deletion) {
-            (None, None) => Target::ByRule,
-            (Some(at), None) => Target::At(at.parse().map_err(|why| bad(format!("at: {why}")))?),
+        let undo = match (self.at, self.deletion) {
+            (None, None) => Undo::ByRule,
+            (Some(at), None) => Undo::At(at.parse().map_err(|why| bad(format!("at: {why}")))?),
             (None, Some(id)) => {
-                Target::Deletion(deletion_id(id).map_err(|why| bad(format!("deletion: {why}")))?)
+                Undo::Deletion(deletion_id(id).map_err(|why| bad(format!("deletion: {why}")))?)
             }
             (Some(_), Some(_)) => return Err(bad("give either at or deletion".to_owned())),
         };
         write_back::check_path(self.path)?;
-        let output = Output { name: "undelete", is_json: true, is_quiet: true };
         let source = OwnHistory::new(history, snap_dir, self.memory)?;
-        let search = Search { source: &source, path: self.path, shows_paths: false, output };
+        let search =
+            Search { source: &source, path: self.path, shows_paths: false, observer: &Silent };
         if self.list {
             let deletions = search.all()?;
             return Ok(
                 json!({ "total": deletions.len(), "deletions": newest_as_json(&deletions) }),
             );
         }
-        let (subtree, origin) = match search.select(target)? {
-            Selection::One(subtree, origin) => (subtree, origin),
+        let Recovered { subtree, origin } = match search.select(undo)? {
+            Selection::One(recovered) => recovered,
             Selection::Several(deletions) => {
                 return Err(Failure::new(format!(
                     "{} has {} deletions that may be meant; list them with list=true, and name one \
@@ -79,7 +79,6 @@ impl Undelete<'_> {
         let (dry_run, overwrite) = (self.dry_run, self.overwrite);
         let args = WriteOptions {
             dry_run,
-            yes: true,
             overwrite,
             prune: false,
             max_sequence_steps: None,
@@ -87,7 +86,7 @@ impl Undelete<'_> {
         };
         let reply_bytes = history.files().limits.max_buffer_bytes;
         let limits = Restrictions { hidden_ancestors, memory: self.memory, reply_bytes };
-        Ok(write_back::restore_once(&subtree, &origin, client, &args, &limits, output)?)
+        Ok(write_back::restore_once(&subtree, &origin, client, &args, &limits)?)
     }
 
     /// The ancestors whose old state the caller must not see. In the subtree that is an error.

@@ -1,39 +1,42 @@
 //! What an undelete restores.
 
-use command_line::{Moment, Output};
+use ops::Moment;
 use proto::Zxid;
 use serde_json::Value;
 
 use crate::deletion::{self, Choice, Deletion};
 use crate::error::{Result, refuse};
-use crate::operation::{extract, origin};
+use crate::observer::Observer;
 use crate::replay::{State, rebuild};
-use crate::source::{Source, Span, resolve};
-use crate::write_back::{self, Deleted, Origin, Subtree};
+use crate::restore::{extract, origin};
+use crate::source::{ServerHistory, Source, Span, resolve};
+use crate::write_back::{self, Deleted, Origin, Recovered, Subtree};
 
 /// How many other deletions a plan shows as text.
 const OTHERS_SHOWN: usize = 10;
 const JSON_DELETIONS_MAX: usize = 1000;
 
+/// What the user wants undone.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Target {
+pub enum Undo {
     ByRule,
     Deletion(Zxid),
     At(Moment),
 }
 
-pub(crate) enum Selection {
-    One(Subtree, Origin),
+pub enum Selection {
+    One(Recovered),
     /// The user has to pick.
     Several(Vec<Deletion>),
 }
 
-pub(crate) struct Search<'a> {
-    pub source: &'a dyn Source,
-    pub path: &'a str,
+/// Looks for the deletions at or below a path.
+pub struct Search<'a> {
+    pub(super) source: &'a dyn Source,
+    pub(super) path: &'a str,
     /// Whether the user may learn where each deletion was.
-    pub shows_paths: bool,
-    pub output: Output,
+    pub(super) shows_paths: bool,
+    pub(super) observer: &'a dyn Observer,
 }
 
 pub fn deletion_id(text: &str) -> Result<Zxid, &'static str> {
@@ -47,30 +50,34 @@ pub(super) fn newest_as_json(deletions: &[Deletion]) -> Value {
     newest.iter().map(Deletion::to_json).collect()
 }
 
-impl Search<'_> {
+impl<'a> Search<'a> {
+    /// A search for a user who may download the whole history, and so may see every path.
+    pub fn new(source: &'a ServerHistory, path: &'a str, observer: &'a dyn Observer) -> Self {
+        Search { source, path, shows_paths: true, observer }
+    }
+
     /// Every deletion in the history, oldest first.
     pub fn all(&self) -> Result<Vec<Deletion>> {
-        let (_, span) = resolve(self.source, None, self.output)?;
+        let (_, span) = resolve(self.source, None, self.observer)?;
         self.find(&span, None)
     }
 
-    pub fn select(&self, target: Target) -> Result<Selection> {
+    pub fn select(&self, undo: Undo) -> Result<Selection> {
         let Search { source, path, .. } = *self;
-        let at = if let Target::At(at) = target { Some(at) } else { None };
-        let (zxid, span) = resolve(source, at, self.output)?;
-        let deletions = match target {
-            Target::At(_) => {
+        let at = if let Undo::At(at) = undo { Some(at) } else { None };
+        let (zxid, span) = resolve(source, at, self.observer)?;
+        let deletions = match undo {
+            Undo::At(_) => {
                 let state = self.state_at(&span, zxid)?;
                 source
                     .hold(state.tree.memory_bytes() + Subtree::memory_bytes(&state.tree, path))?;
-                return extract(state, path)
-                    .map(|(subtree, origin)| Selection::One(subtree, origin));
+                return extract(state, path).map(Selection::One);
             }
-            Target::Deletion(id) => self.find(&span, Some(&|all| with_id(all, id)))?,
-            Target::ByRule => self.find(&span, Some(&deletion::last_of_path))?,
+            Undo::Deletion(id) => self.find(&span, Some(&|all| with_id(all, id)))?,
+            Undo::ByRule => self.find(&span, Some(&deletion::last_of_path))?,
         };
-        let choice = match target {
-            Target::Deletion(id) => match with_id(&deletions, id) {
+        let choice = match undo {
+            Undo::Deletion(id) => match with_id(&deletions, id) {
                 Some(deletion) => Choice::Certain(deletion),
                 None => refuse!("no deletion in {path} begins at {id}; --list shows them"),
             },
@@ -97,16 +104,14 @@ impl Search<'_> {
         };
         // Such a node would come back with older data than it had last.
         let newest = deletions.last().map_or(chosen.last, |it| it.last);
-        if matches!(target, Target::ByRule)
-            && subtree.is_deleted_again(source, chosen.last, newest)?
-        {
+        if matches!(undo, Undo::ByRule) && subtree.is_deleted_again(source, chosen.last, newest)? {
             return Ok(Selection::Several(deletions));
         }
-        Ok(Selection::One(subtree, origin))
+        Ok(Selection::One(Recovered { subtree, origin }))
     }
 
     fn find(&self, span: &Span, wanted: Option<deletion::Wanted<'_>>) -> Result<Vec<Deletion>> {
-        let mut deletions = deletion::find(self.source, span, self.path, wanted, self.output)?;
+        let mut deletions = deletion::find(self.source, span, self.path, wanted, self.observer)?;
         if !self.shows_paths {
             deletions.iter_mut().for_each(|deletion| deletion.top = None);
         }
@@ -114,7 +119,7 @@ impl Search<'_> {
     }
 
     fn state_at(&self, span: &Span, zxid: Zxid) -> Result<State> {
-        rebuild(self.source, span, zxid, Some(self.path), self.output)
+        rebuild(self.source, span, zxid, Some(self.path), self.observer)
     }
 }
 

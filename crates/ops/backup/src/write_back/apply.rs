@@ -7,13 +7,13 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use client::{Client, CreateMode, Error, ErrorCode, NewNode, Op, Pending};
-use command_line::{Output, Progress};
 use ops::subtree;
 use proto::jute::Limits;
 use proto::{AclList, EphemeralType, Id, Stat};
 
 use super::plan::{Action, Plan};
 use super::{Node, acl};
+use crate::observer::{Observer, Unit};
 
 /// Well below the default of `jute.maxbuffer`. Each retry takes a quarter, for servers with less.
 const BATCH_BYTES: usize = 128 << 10;
@@ -27,12 +27,12 @@ pub(super) async fn apply(
     client: &Client,
     plan: &Plan<'_>,
     attempt: u32,
-    output: Output,
+    observer: &dyn Observer,
 ) -> Result<Vec<String>, Error> {
     let needs_caller = plan.nodes().any(|(index, _, _)| has_temporary_acl(plan, index));
     let caller = if needs_caller { acl::caller(client).await? } else { Id::default() };
     let (pipeline, warnings) = (Pipeline::default(), Vec::new());
-    let mut writer = Writer { client, plan, caller, pipeline, warnings, output };
+    let mut writer = Writer { client, plan, caller, pipeline, warnings, observer };
     writer.delete_extras().await?;
     writer.set_data().await?;
     let batch_bytes_max = BATCH_BYTES >> (2 * (attempt - 1));
@@ -71,13 +71,13 @@ struct Writer<'a> {
     caller: Id,
     pipeline: Pipeline,
     warnings: Vec<String>,
-    output: Output,
+    observer: &'a dyn Observer,
 }
 
 impl<'a> Writer<'a> {
     async fn delete_extras(&mut self) -> Result<(), Error> {
         let total = Some(self.plan.extras.len() as u64);
-        let mut progress = Progress::new(self.output, "nodes deleted", total);
+        let mut progress = self.observer.progress(Unit::NodesDeleted, total);
         for path in self.plan.extras.iter().rev() {
             let tolerated = &[ErrorCode::NoNode, ErrorCode::NotEmpty];
             self.pipeline.send(self.client.delete(path, None), 0, tolerated).await?;
@@ -92,7 +92,7 @@ impl<'a> Writer<'a> {
     }
 
     async fn set_data(&mut self) -> Result<(), Error> {
-        let mut progress = Progress::new(self.output, "nodes overwritten", None);
+        let mut progress = self.observer.progress(Unit::NodesOverwritten, None);
         for (index, node, action) in self.plan.nodes() {
             if let Action::Overwrite { sets_acl: true, .. } = action {
                 let reply = self.client.set_acl(&node.path, &self.first_acl(index), None);
@@ -111,7 +111,7 @@ impl<'a> Writer<'a> {
     async fn create(&mut self, batch_bytes_max: usize) -> Result<(), Error> {
         let missing = || self.plan.nodes().filter(|(_, _, action)| *action == Action::Create);
         let mut progress =
-            Progress::new(self.output, "nodes created", Some(missing().count() as u64));
+            self.observer.progress(Unit::NodesCreated, Some(missing().count() as u64));
         let (mut batch, mut batch_bytes) = (Vec::new(), 0);
         for (index, node, _) in self.plan.nodes().filter(|(_, _, it)| *it == Action::Create) {
             let bytes = request_bytes(node);
@@ -144,7 +144,7 @@ impl<'a> Writer<'a> {
         let plan = self.plan;
         let due = || plan.nodes().filter(|(index, _, _)| plan.advances(*index));
         let total = due().map(|(index, _, _)| u64::from(plan.steps[index])).sum();
-        let mut progress = Progress::new(self.output, "sequence numbers skipped", Some(total));
+        let mut progress = self.observer.progress(Unit::SequenceNumbersSkipped, Some(total));
         self.pipeline.tolerated.clear();
         for (index, node, _) in due() {
             let mut missing = i64::from(plan.steps[index]);
@@ -174,7 +174,7 @@ impl<'a> Writer<'a> {
     }
 
     async fn set_acls(&mut self) -> Result<(), Error> {
-        let mut progress = Progress::new(self.output, "ACLs set", None);
+        let mut progress = self.observer.progress(Unit::AclsSet, None);
         for (index, node, action) in self.plan.nodes() {
             if has_temporary_acl(self.plan, index) || matches!(action, Action::Finish { .. }) {
                 let reply = self.client.set_acl(&node.path, &node.acl, None);

@@ -63,7 +63,12 @@ pub(crate) fn collect(
 impl Subtree {
     /// Whether one of the nodes of a deletion was deleted again between two later positions. They
     /// have to be sorted, as [`collect`] leaves them.
-    pub fn is_deleted_again(&self, source: &dyn Source, after: Zxid, until: Zxid) -> Result<bool> {
+    pub(crate) fn is_deleted_again(
+        &self,
+        source: &dyn Source,
+        after: Zxid,
+        until: Zxid,
+    ) -> Result<bool> {
         let has = |path: &str| {
             let found = self.nodes.binary_search_by(|node| node.path.as_str().cmp(path));
             found.is_ok_and(|index| !self.nodes[index].is_only_parent)

@@ -11,8 +11,8 @@ mod report;
 mod run;
 
 use client::ErrorCode;
-use command_line::Failure;
 use history::Account;
+use ops::Failure;
 use proto::{AclList, Data, EphemeralType, Zxid, path};
 use serde_json::Value;
 use tree::{DataTree, NodeId};
@@ -20,8 +20,9 @@ use tree::{DataTree, NodeId};
 use crate::error::{Error, Result, refuse};
 pub(crate) use deleted::{Deleted, collect as collect_deleted};
 use ops::subtree::path::{is_within, join};
-pub(crate) use report::count;
-pub(crate) use run::{restore, restore_once};
+pub use plan::Plan;
+pub use report::Report;
+pub(crate) use run::restore_once;
 
 const SEQUENCE_STEPS_MAX: u32 = 10_000_000;
 /// In lists that may be half empty, with its action and its line of the report.
@@ -31,7 +32,6 @@ const NODE_BYTES: usize = 2 * size_of::<Node>() + 64;
 #[derive(Debug)]
 pub struct WriteOptions {
     pub dry_run: bool,
-    pub yes: bool,
     pub overwrite: bool,
     pub prune: bool,
     pub max_sequence_steps: Option<u32>,
@@ -44,8 +44,14 @@ impl WriteOptions {
     }
 }
 
+/// A subtree that was read from a history, and where in that history it is from.
+pub struct Recovered {
+    pub subtree: Subtree,
+    pub origin: Origin,
+}
+
 /// The nodes to restore, parents first: the ancestors below the root, then the subtree.
-pub(crate) struct Subtree {
+pub struct Subtree {
     nodes: Vec<Node>,
     /// The index of the subtree's top.
     top: usize,
@@ -66,8 +72,7 @@ struct Node {
 }
 
 /// What is being restored, for the user and for programs.
-#[derive(Clone)]
-pub(crate) struct Origin {
+pub struct Origin {
     pub text: String,
     pub json: Value,
     pub zxid: Zxid,
@@ -93,7 +98,8 @@ pub(crate) fn forbidden(what: &str) -> Error {
     Failure { code: Some(ErrorCode::NoAuth), ..Failure::new(text) }.into()
 }
 
-pub(crate) fn check_path(path: &str) -> Result<()> {
+/// Refuses the paths that a client cannot restore.
+pub fn check_path(path: &str) -> Result<()> {
     if rbac::is_node(path.as_bytes()) {
         refuse!("users and roles come back only with the whole tree; use restore --data-dir");
     }
@@ -105,7 +111,7 @@ pub(crate) fn check_path(path: &str) -> Result<()> {
 
 impl Subtree {
     /// `None` if there is no such node, or only an ephemeral one.
-    pub fn of(tree: &DataTree, root: &str) -> Option<Self> {
+    pub(crate) fn of(tree: &DataTree, root: &str) -> Option<Self> {
         let id = tree.find(root).filter(|id| !is_ephemeral(tree, *id))?;
         let mut subtree = Subtree { nodes: Vec::new(), top: 0, ephemerals: 0 };
         let mut parent = None;
@@ -133,7 +139,7 @@ impl Subtree {
     }
 
     /// What [`Subtree::of`] and a plan for it add to the tree, which keeps no whole paths.
-    pub fn memory_bytes(tree: &DataTree, root: &str) -> usize {
+    pub(crate) fn memory_bytes(tree: &DataTree, root: &str) -> usize {
         let mut bytes = root.match_indices('/').map(|(end, _)| NODE_BYTES + end).sum();
         let mut stack = Vec::from_iter(tree.find(root).map(|id| (id, root.len())));
         while let Some((id, path_len)) = stack.pop() {
@@ -145,7 +151,7 @@ impl Subtree {
     }
 
     /// The path and ACL of each node, the ancestors included.
-    pub fn acls(&self) -> impl Iterator<Item = (&str, &AclList)> {
+    pub(crate) fn acls(&self) -> impl Iterator<Item = (&str, &AclList)> {
         self.nodes.iter().map(|node| (&*node.path, &node.acl))
     }
 

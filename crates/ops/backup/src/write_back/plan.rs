@@ -3,11 +3,12 @@
 use std::collections::HashSet;
 
 use client::{Client, Error, ErrorCode};
-use command_line::{Output, Progress};
+use ops::counted;
 use ops::subtree;
 use proto::{AclList, Data, Stat, path};
 
-use super::{Node, Subtree, WriteOptions, acl, count, join};
+use super::{Node, Subtree, WriteOptions, acl, join};
+use crate::observer::{Observer, Unit};
 
 /// How many nodes are requested ahead of their replies.
 pub(super) const WINDOW: usize = 128;
@@ -33,31 +34,32 @@ pub(super) enum Action {
     Blocked,
 }
 
-pub(super) struct Plan<'a> {
-    pub subtree: &'a Subtree,
-    pub args: &'a WriteOptions,
+/// The writes that bring a subtree of the ensemble to its old state.
+pub struct Plan<'a> {
+    pub(super) subtree: &'a Subtree,
+    pub(super) args: &'a WriteOptions,
     /// One for each node.
-    pub actions: Vec<Action>,
+    pub(super) actions: Vec<Action>,
     /// How far each node's sequence counter is short once its children are created.
-    pub steps: Vec<u32>,
+    pub(super) steps: Vec<u32>,
     /// The nodes to delete, parents first.
-    pub extras: Vec<String>,
+    pub(super) extras: Vec<String>,
 }
 
 impl<'a> Plan<'a> {
-    pub async fn make(
+    pub(super) async fn make(
         client: Client,
         subtree: &'a Subtree,
         args: &'a WriteOptions,
         window: usize,
-        output: Output,
+        observer: &dyn Observer,
     ) -> Result<Self, Error> {
         let nodes = &subtree.nodes;
         let actions = vec![Action::Create; nodes.len()];
         let steps = nodes.iter().map(|node| node.counter).collect();
         let mut plan = Plan { subtree, args, actions, steps, extras: Vec::new() };
         client.sync("/").await?;
-        let mut progress = Progress::new(output, "nodes compared", None);
+        let mut progress = observer.progress(Unit::NodesCompared, None);
         // Below a missing node nothing needs to be asked.
         let mut unvisited = vec![0];
         while !unvisited.is_empty() {
@@ -87,13 +89,13 @@ impl<'a> Plan<'a> {
         Ok(plan)
     }
 
-    pub fn nodes(&self) -> impl Iterator<Item = (usize, &'a Node, Action)> {
+    pub(super) fn nodes(&self) -> impl Iterator<Item = (usize, &'a Node, Action)> {
         let nodes = self.subtree.nodes.iter().zip(&self.actions).enumerate();
         nodes.map(|(index, (node, action))| (index, node, *action))
     }
 
     /// Whether the counter of a node is advanced.
-    pub fn advances(&self, index: usize) -> bool {
+    pub(super) fn advances(&self, index: usize) -> bool {
         (1..=self.args.sequence_steps_max()).contains(&self.steps[index])
     }
 
@@ -105,6 +107,11 @@ impl<'a> Plan<'a> {
         self.extras.is_empty() && !self.nodes().any(writes)
     }
 
+    /// How many nodes `--prune` deletes.
+    pub fn deletions(&self) -> usize {
+        self.extras.len()
+    }
+
     /// How many nodes of the subtree exist, as far as `--prune` has looked.
     pub fn existing(&self) -> usize {
         let nodes = self.nodes().skip(self.subtree.top);
@@ -113,11 +120,11 @@ impl<'a> Plan<'a> {
     }
 
     /// What was asked for and cannot be done.
-    pub fn shortfalls(&self) -> Vec<String> {
+    pub(super) fn shortfalls(&self) -> Vec<String> {
         let with = |wanted| {
             let nodes =
                 self.nodes().filter(move |(_, node, it)| *it == wanted && !node.is_only_parent);
-            Some(nodes.count()).filter(|nodes| *nodes > 0).map(|nodes| count(nodes, "node"))
+            Some(nodes.count()).filter(|nodes| *nodes > 0).map(|nodes| counted(nodes, "node"))
         };
         let blocked = with(Action::Blocked).map(|nodes| {
             format!("{nodes} cannot be created, because an ephemeral node is in the way")
@@ -132,7 +139,7 @@ impl<'a> Plan<'a> {
     }
 
     /// A sentence for each counter that is too far behind.
-    pub fn counters_left(&self) -> impl Iterator<Item = String> {
+    pub(super) fn counters_left(&self) -> impl Iterator<Item = String> {
         let steps = self.subtree.nodes.iter().zip(&self.steps);
         steps.filter(|(_, steps)| **steps > self.args.sequence_steps_max()).map(|(node, steps)| {
             let path = &node.path;

@@ -1,11 +1,10 @@
-//! Shows a plan and its result. With `--json`, both are one object at the end.
+//! Describes a plan and its result, as text and as JSON.
 
-use command_line::{Output, escape_controls};
+use ops::{counted, escape_controls};
 use serde_json::{Value, json};
 
 use super::Origin;
 use super::plan::{Action, Plan};
-use crate::error::Result;
 
 /// How many paths of each kind are shown, except in a dry run.
 const PATHS_SHOWN: usize = 10;
@@ -14,10 +13,9 @@ const STEP_LOG_BYTES: u64 = 110;
 /// A smaller amount of log is not mentioned.
 const LOG_BYTES_SHOWN_MIN: u64 = 1_000_000;
 
-pub(super) struct Report<'a> {
+pub struct Report<'a> {
     plan: &'a Plan<'a>,
     origin: &'a Origin,
-    output: Output,
     groups: [Group<'a>; 7],
     counters: usize,
     counter_log_bytes: u64,
@@ -32,7 +30,7 @@ struct Group<'a> {
 }
 
 impl<'a> Report<'a> {
-    pub fn new(plan: &'a Plan<'a>, origin: &'a Origin, output: Output) -> Self {
+    pub fn new(plan: &'a Plan<'a>, origin: &'a Origin) -> Self {
         let group = |key, heading, is_in: fn(Action) -> bool| {
             let nodes = plan.nodes().filter(|(index, _, action)| {
                 is_in(*action) && (*index >= plan.subtree.top || *action != Action::Unreadable)
@@ -62,7 +60,7 @@ impl<'a> Report<'a> {
             u64::from(plan.steps[index]) * (STEP_LOG_BYTES + 2 * node.path.len() as u64)
         };
         let (counters, counter_log_bytes) = (advanced().count(), advanced().map(log_bytes).sum());
-        Report { plan, origin, output, groups, counters, counter_log_bytes }
+        Report { plan, origin, groups, counters, counter_log_bytes }
     }
 
     /// What is known to be left undone.
@@ -70,22 +68,10 @@ impl<'a> Report<'a> {
         self.origin.shortfall.iter().cloned().chain(self.plan.shortfalls()).collect()
     }
 
-    pub fn print_plan(&self) -> Result<()> {
-        if !self.output.is_json {
-            self.output.result(self.plan_text(), &Value::Null)?;
-        }
-        Ok(())
-    }
-
-    pub fn question(&self) -> String {
-        let plan = if self.output.is_json { self.plan_text() + "\n" } else { String::new() };
-        format!("{plan}Proceed? [y/N]")
-    }
-
     /// `warnings` is `None` if the plan was not carried out.
     pub fn to_json(&self, warnings: Option<&[String]>, paths_max: usize) -> Value {
         let is_applied = warnings.is_some();
-        let warnings = [&self.warnings(), warnings.unwrap_or_default()].concat();
+        let warnings = self.warnings(warnings);
         let mut json = self.origin.json.clone();
         json["applied"] = is_applied.into();
         json["dry_run"] = self.plan.args.dry_run.into();
@@ -102,29 +88,23 @@ impl<'a> Report<'a> {
     }
 
     /// `warnings` is `None` if the plan was not carried out.
-    pub fn print_end(&self, warnings: Option<&[String]>) -> Result<()> {
-        let json = self.to_json(warnings, self.paths_shown());
+    pub fn result_text(&self, warnings: Option<&[String]>) -> String {
         let [created, finished, overwritten, deleted, ..] =
             self.groups.each_ref().map(|it| it.paths.len());
-        let text = if warnings.is_some() {
+        if warnings.is_some() {
             let created = created + finished;
             format!("Restored: {created} created, {overwritten} overwritten, {deleted} deleted.")
         } else if self.plan.is_empty() && self.shortfalls().is_empty() {
             "Nothing to do.".to_owned()
         } else {
             "Nothing was changed.".to_owned()
-        };
-        if !self.output.is_json {
-            let warnings = [&self.warnings(), warnings.unwrap_or_default()].concat();
-            warnings.iter().for_each(|warning| self.output.note(&format!("warning: {warning}")));
         }
-        Ok(self.output.result(text, &json)?)
     }
 
-    fn plan_text(&self) -> String {
+    pub fn plan_text(&self) -> String {
         let mut lines = vec![self.origin.text.clone()];
         for Group { heading, paths, .. } in self.groups.iter().filter(|it| !it.paths.is_empty()) {
-            lines.push(format!("{} {heading}:", count(paths.len(), "node")));
+            lines.push(format!("{} {heading}:", counted(paths.len(), "node")));
             let shown = &paths[..paths.len().min(self.paths_shown())];
             lines.extend(shown.iter().map(|path| format!("  {}", escape_controls(path))));
             if shown.len() < paths.len() {
@@ -132,7 +112,7 @@ impl<'a> Report<'a> {
             }
         }
         if self.counters > 0 {
-            lines.push(format!("{} to advance", count(self.counters, "sequence counter")));
+            lines.push(format!("{} to advance", counted(self.counters, "sequence counter")));
         }
         if self.counter_log_bytes >= LOG_BYTES_SHOWN_MIN {
             lines.push(format!(
@@ -144,26 +124,25 @@ impl<'a> Report<'a> {
         if self.plan.subtree.ephemerals > 0 {
             lines.push(format!(
                 "{} left out",
-                count(self.plan.subtree.ephemerals, "ephemeral node")
+                counted(self.plan.subtree.ephemerals, "ephemeral node")
             ));
         }
         lines.join("\n")
     }
 
-    fn paths_shown(&self) -> usize {
+    /// How many paths of each kind a user is shown.
+    pub fn paths_shown(&self) -> usize {
         if self.plan.args.dry_run { usize::MAX } else { PATHS_SHOWN }
     }
 
-    /// The shortfalls, and the counters that the user has chosen to leave.
-    fn warnings(&self) -> Vec<String> {
+    /// The shortfalls, the counters that the user has chosen to leave, and the warnings of applying
+    /// the plan.
+    pub fn warnings(&self, applied: Option<&[String]>) -> Vec<String> {
         let is_chosen = self.plan.args.max_sequence_steps.is_some();
         self.shortfalls()
             .into_iter()
             .chain(self.plan.counters_left().filter(|_| is_chosen))
+            .chain(applied.unwrap_or_default().iter().cloned())
             .collect()
     }
-}
-
-pub(crate) fn count(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

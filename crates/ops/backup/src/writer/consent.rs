@@ -1,20 +1,28 @@
-//! The question before a shorter `--keep` gives up most of a backup.
-
-use command_line::{Output, prompt};
+//! The consent that is needed before a shorter `--keep` gives up most of a backup.
 
 use super::retention::Removal;
 use crate::error::{Error, Result, refuse};
 use crate::manifest::Manifest;
+use crate::observer::Observer;
 use crate::store::Store;
 
 const CHUNK_BYTES: u64 = 1 << 20;
 
-/// Without a terminal, only a full store is reason enough. `rest` is the manifest after `removal`.
+/// The caller's answer to a plan.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Consent {
+    Given,
+    Refused,
+    NobodyToAsk,
+}
+
+/// With nobody to ask, only a full store is reason enough. `rest` is the manifest after `removal`.
 pub(super) fn obtain(
     store: &dyn Store,
     removal: &Removal,
     rest: &Manifest,
-    output: Output,
+    agree: &dyn Fn(&str) -> Consent,
+    observer: &dyn Observer,
 ) -> Result<()> {
     let plan = format!(
         "this --keep is less than half of the period that {} can restore, and older points will be \
@@ -22,14 +30,15 @@ pub(super) fn obtain(
         store.location(),
         removal.text(rest)
     );
-    if let Some(agrees) = prompt::agrees(&format!("{plan}. Proceed? [y/N]")) {
-        if !agrees {
-            refuse!("nothing was changed");
+    match agree(&plan) {
+        Consent::Given => {}
+        Consent::Refused => refuse!("nothing was changed"),
+        Consent::NobodyToAsk if !removal.files.is_empty() && is_full(store, rest)? => {
+            observer.note(&format!("{} is full, so the shorter --keep applies", store.location()));
         }
-    } else if !removal.files.is_empty() && is_full(store, rest)? {
-        output.note(&format!("{} is full, so the shorter --keep applies", store.location()));
-    } else {
-        refuse!("{plan}. Nothing was changed: pass --yes to proceed, or a longer --keep");
+        Consent::NobodyToAsk => {
+            refuse!("{plan}. Nothing was changed: pass --yes to proceed, or a longer --keep");
+        }
     }
     Ok(())
 }

@@ -5,14 +5,13 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use command_line::Output;
-
 use super::Options;
-use super::consent;
+use super::consent::{self, Consent};
 use super::retention::{Removal, Retention};
 use crate::admin::Status;
 use crate::error::{Error, Result, refuse};
 use crate::manifest::{self, File, Manifest, Range, random_id};
+use crate::observer::Observer;
 use crate::source::Archive;
 use crate::store::{Lock, Store, Version};
 
@@ -29,7 +28,7 @@ pub(crate) struct Destination {
     version: Option<Version>,
     writer: String,
     lock: Option<Lock>,
-    output: Output,
+    observer: Arc<dyn Observer>,
     /// `None` until a server has answered.
     retention: Option<Retention>,
     /// What retention has removed in this run.
@@ -38,8 +37,9 @@ pub(crate) struct Destination {
     pub removal_failure: Option<Error>,
 }
 
+/// What retention has removed from a backup.
 #[derive(Debug, Default, serde::Serialize)]
-pub(crate) struct Removed {
+pub struct Removed {
     snapshots: usize,
     files: usize,
     bytes: u64,
@@ -47,7 +47,7 @@ pub(crate) struct Removed {
 
 impl Destination {
     /// Refuses anything but an empty store or a backup that nobody writes.
-    pub fn open(store: Arc<dyn Store>, output: Output) -> Result<Self> {
+    pub fn open(store: Arc<dyn Store>, observer: Arc<dyn Observer>) -> Result<Self> {
         let lock = store.lock()?;
         let (manifest, version) = match store.manifest()? {
             Some((manifest, version)) => (manifest, Some(version)),
@@ -76,7 +76,7 @@ impl Destination {
             version,
             writer: random_id(),
             lock,
-            output,
+            observer,
             retention: None,
             removed: Removed::default(),
             removal_failure: None,
@@ -84,7 +84,12 @@ impl Destination {
     }
 
     /// Reads a server's clocks. The first time, it also checks the files and the plan of `--keep`.
-    pub(super) fn prepare(&mut self, status: &Status, options: Options) -> Result<()> {
+    pub(super) fn prepare(
+        &mut self,
+        status: &Status,
+        options: Options,
+        agree: &dyn Fn(&str) -> Consent,
+    ) -> Result<()> {
         if self.retention.is_none() {
             let mut manifest = self.manifest.clone();
             let retention = Retention::start(&mut manifest, options.keep, status.clock.as_ref());
@@ -96,8 +101,8 @@ impl Destination {
                 archive.manifest = pruned.clone();
                 archive.check_listing()?;
             }
-            if retention.drops_most && !options.is_confirmed {
-                consent::obtain(&*self.store, &removal, &pruned, self.output)?;
+            if retention.drops_most {
+                consent::obtain(&*self.store, &removal, &pruned, agree, &*self.observer)?;
             }
             self.store.check_swaps()?;
             (self.manifest, self.retention) = (manifest, Some(retention));
@@ -114,6 +119,10 @@ impl Destination {
     pub(super) fn is_all_expired(&self) -> bool {
         let newest = self.manifest.ranges.last().and_then(|range| range.snapshots.last());
         self.retention.as_ref().zip(newest).is_some_and(|(it, newest)| it.is_expired(newest))
+    }
+
+    pub fn observer(&self) -> &Arc<dyn Observer> {
+        &self.observer
     }
 
     pub fn store(&self) -> &Arc<dyn Store> {
@@ -232,7 +241,7 @@ impl Destination {
 
     fn note_removal(&mut self, removal: &Removal) {
         if !removal.files.is_empty() {
-            self.output.note(&format!("--keep removes {}", removal.text(&self.manifest)));
+            self.observer.note(&format!("--keep removes {}", removal.text(&self.manifest)));
             self.removed.snapshots += removal.snapshots;
             self.removed.files += removal.files.len();
             self.removed.bytes += removal.bytes();
@@ -243,7 +252,7 @@ impl Destination {
         if let Err(error) = self.store.remove(names)
             && self.removal_failure.is_none()
         {
-            self.output.note(&format!("{error}. The backup goes on, and leaves unused files"));
+            self.observer.note(&format!("{error}. The backup goes on, and leaves unused files"));
             self.removal_failure = Some(error);
         }
     }

@@ -1,5 +1,6 @@
 //! Makes a backup: a snapshot, then the log as the server commits it.
 
+mod backup;
 mod clock;
 mod compaction;
 mod consent;
@@ -10,7 +11,6 @@ mod snapshot;
 
 use std::time::Duration;
 
-use command_line::Output;
 use ops::Backoff;
 use ops::admin_port::{Error as AdminError, StatusCode};
 use proto::Zxid;
@@ -19,7 +19,10 @@ use crate::admin::{Admin, LogStream, Position, Status};
 use crate::error::{Error, Result, refuse};
 use crate::manifest::{Range, Snapshot};
 use crate::stop::{self, is_stopping};
-pub(crate) use destination::Destination;
+pub use backup::{BackedUp, Backup, Location};
+pub use consent::Consent;
+use destination::Destination;
+pub use destination::Removed;
 use shipper::Shipper;
 use snapshot::Attempts;
 
@@ -32,9 +35,6 @@ const DESTINATION_BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Durati
 pub struct Options {
     pub follows: bool,
     pub keep: Option<Duration>,
-    /// Whether `keep` may remove most of the backup.
-    pub is_confirmed: bool,
-    pub output: Output,
 }
 
 /// Why a server does not continue the backup.
@@ -64,17 +64,21 @@ impl From<Error> for Obstacle {
 
 /// Returns when the backup is up to date or, if it follows, after a signal. A gap is an error,
 /// although the backup has gone on behind it.
-pub(crate) fn run(
+fn run(
     servers: &[Admin],
     destination: &mut Destination,
     options: Options,
+    agree: &dyn Fn(&str) -> Consent,
 ) -> Result<()> {
     let attempts = Attempts::new();
-    let mut writer = Writer { destination, options, attempts, reported: None, gap: None };
+    let mut writer = Writer { destination, options, agree, attempts, reported: None, gap: None };
     let result = writer.retry(servers);
     let gap = writer.gap.map(Error::Refused);
-    if let (Err(_), Some(gap), false) = (&result, &gap, options.follows) {
-        options.output.note(&gap.to_string());
+    if let Some(gap) = &gap
+        && result.is_err()
+        && !options.follows
+    {
+        destination.observer().note(&gap.to_string());
     }
     result.and(gap.or(destination.removal_failure.take()).map_or(Ok(()), Err))
 }
@@ -82,6 +86,7 @@ pub(crate) fn run(
 struct Writer<'a> {
     destination: &'a mut Destination,
     options: Options,
+    agree: &'a dyn Fn(&str) -> Consent,
     attempts: Attempts,
     /// The last problem of a server that was reported, while it lasts.
     reported: Option<String>,
@@ -104,8 +109,8 @@ impl Writer<'_> {
             let pause = match obstacle {
                 Obstacle::Destination(error) if follows => {
                     let pause = destination_backoff.next_pause();
-                    self.options
-                        .output
+                    self.destination
+                        .observer()
                         .note(&format!("{error}. Retrying in {} s", pause.as_secs()));
                     cause = format!(": {error}");
                     pause
@@ -163,7 +168,7 @@ impl Writer<'_> {
 
     fn back_up(&mut self, server: &Admin, begins_range: bool) -> Result<(), Obstacle> {
         let status = server.status(&[])?;
-        self.destination.prepare(&status, self.options)?;
+        self.destination.prepare(&status, self.options, self.agree)?;
         if begins_range || self.destination.manifest().ranges.is_empty() {
             let cause = (
                 format!("{} no longer has", server.name()),
@@ -175,7 +180,7 @@ impl Writer<'_> {
         self.destination.claim()?;
         if self.options.follows {
             let (last, name) = (self.destination.range().last, server.name());
-            self.options.output.note(&format!("following {name} from {last}"));
+            self.destination.observer().note(&format!("following {name} from {last}"));
             self.reported = None;
         }
         let Writer { destination, attempts, options, .. } = self;
@@ -206,8 +211,12 @@ impl Writer<'_> {
         }
         self.destination.claim()?;
         let mut manifest = self.destination.manifest().clone();
-        let taken =
-            snapshot::take(server, self.destination.store(), &manifest, self.options.output)?;
+        let taken = snapshot::take(
+            server,
+            self.destination.store(),
+            &manifest,
+            self.destination.observer().as_ref(),
+        )?;
         let taken = match taken {
             Some(taken) if gap_after < Some(taken.snapshot.zxid) => taken,
             older => {
@@ -234,7 +243,7 @@ impl Writer<'_> {
                  {last}; points in between cannot be restored. {advice}"
             );
             if self.options.follows {
-                self.options.output.note(&message);
+                self.destination.observer().note(&message);
             }
             self.gap = Some(message);
         }
@@ -304,7 +313,7 @@ impl Writer<'_> {
         // Only its start is compared: the rest may name a new file or a duration.
         let kind: String = error.to_string().chars().take_while(|c| *c != '-').take(80).collect();
         if self.reported.replace(kind.clone()) != Some(kind) {
-            self.options.output.note(&format!("{error}. Retrying"));
+            self.destination.observer().note(&format!("{error}. Retrying"));
         }
     }
 }

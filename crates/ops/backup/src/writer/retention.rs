@@ -4,12 +4,11 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use command_line::time_text;
+use ops::{counted, time_text};
 
 use super::clock::{self, Clock};
 use crate::admin::ServerClock;
 use crate::manifest::{File, Manifest, Range, Snapshot};
-use crate::write_back::count;
 
 const AGE_MAX: Duration = Duration::from_secs(24 * 3600);
 /// With four snapshots in the period, at most a quarter more than asked for is kept.
@@ -94,9 +93,9 @@ impl Removal {
         format!(
             "{} of {}, {} of {}, {} bytes{}",
             self.snapshots,
-            count(self.snapshots + rest.snapshots().count(), "snapshot"),
+            counted(self.snapshots + rest.snapshots().count(), "snapshot"),
             self.files.len(),
-            count(self.files.len() + rest.files().count(), "file"),
+            counted(self.files.len() + rest.files().count(), "file"),
             self.bytes(),
             oldest.unwrap_or_default()
         )

@@ -3,7 +3,6 @@
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use command_line::Progress;
 use proto::jute::Reader;
 use proto::{TxnDigest, TxnHeader, TxnRecord, Zxid};
 
@@ -12,6 +11,7 @@ use super::{Destination, Options, compaction};
 use crate::admin::{Admin, LogItem, LogStream, Status};
 use crate::error::{Error, Result, refuse};
 use crate::manifest::{Manifest, Segment, Snapshot};
+use crate::observer::Unit;
 use crate::segment;
 use crate::source::LIMITS;
 use crate::stop::is_stopping;
@@ -79,7 +79,8 @@ impl<'a> Shipper<'a> {
         self.ship(stream)?;
         if !self.options.follows && self.is_snapshot_due() {
             let (store, manifest) = (self.destination.store(), self.destination.manifest());
-            if let Some(taken) = snapshot::take(self.server, store, manifest, self.options.output)?
+            if let Some(taken) =
+                snapshot::take(self.server, store, manifest, self.destination.observer().as_ref())?
             {
                 self.taken = Some(taken.snapshot);
                 self.ship(self.reopen()?)?;
@@ -101,7 +102,7 @@ impl<'a> Shipper<'a> {
     fn ship(&mut self, mut stream: LogStream) -> Result<()> {
         let is_remote = self.destination.is_remote();
         let interval = if is_remote { REMOTE_INTERVAL } else { LOCAL_INTERVAL };
-        let progress = || Progress::new(self.options.output, "transactions copied", None);
+        let progress = || self.destination.observer().progress(Unit::TransactionsCopied, None);
         let mut progress = (!self.options.follows).then(progress);
         let ended = loop {
             let is_heartbeat = match stream.next() {
@@ -215,13 +216,13 @@ impl<'a> Shipper<'a> {
 
     /// A snapshot is copied by a thread of its own, so that the log does not fall behind.
     fn poll_snapshot(&mut self) {
-        let output = self.options.output;
+        let observer = self.destination.observer().clone();
         match self.taking.take_if(|thread| thread.is_finished()).map(JoinHandle::join) {
             Some(Ok(Ok(Some(taken)))) => self.taken = Some(taken.snapshot),
             Some(Ok(Ok(None))) => self.attempts.postpone(),
             Some(Ok(Err(error))) => {
                 let seconds = self.attempts.pause().as_secs();
-                output.note(&format!("no new snapshot: {error}. Retrying in {seconds} s"));
+                observer.note(&format!("no new snapshot: {error}. Retrying in {seconds} s"));
             }
             Some(Err(panic)) => std::panic::resume_unwind(panic),
             None => {}
@@ -230,7 +231,7 @@ impl<'a> Shipper<'a> {
         if self.options.follows && is_idle && self.is_snapshot_due() && self.attempts.begin() {
             let (server, store) = (self.server.clone(), self.destination.store().clone());
             let manifest = self.destination.manifest().clone();
-            let take = move || snapshot::take(&server, &store, &manifest, output);
+            let take = move || snapshot::take(&server, &store, &manifest, observer.as_ref());
             self.taking = Some(thread::spawn(take));
         }
     }

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use command_line::{Output, Progress};
 use ops::Backoff;
 use ops::admin_port::Error as AdminError;
 
 use crate::admin::{Admin, SnapshotDownload};
 use crate::error::Result;
 use crate::manifest::{File, Manifest, Snapshot};
+use crate::observer::{Observer, Unit};
 use crate::stop::is_stopping;
 use crate::store::Store;
 
@@ -62,7 +62,7 @@ pub(super) fn take(
     server: &Admin,
     store: &Arc<dyn Store>,
     manifest: &Manifest,
-    output: Output,
+    observer: &dyn Observer,
 ) -> Result<Option<Taken>> {
     let SnapshotDownload { description, mut body } = server.snapshot(None)?;
     let newest = manifest.ranges.last().and_then(|range| range.snapshots.last());
@@ -71,7 +71,7 @@ pub(super) fn take(
     }
     let suffix = storage::compression_of(&description.name).suffix();
     let name = manifest.file_name("snapshot", description.zxid) + suffix;
-    let mut progress = Progress::new(output, "snapshot bytes copied", Some(description.bytes));
+    let mut progress = observer.progress(Unit::SnapshotBytesCopied, Some(description.bytes));
     let (mut bytes, mut crc) = (0, crc32fast::Hasher::new());
     store.create(&name, &mut || {
         let chunk = if is_stopping() { None } else { body.next_chunk()? };

@@ -4,7 +4,6 @@ mod error;
 mod lines;
 mod options;
 
-use std::io::{self, Write};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -30,6 +29,7 @@ pub struct AdminClient {
     http: Arc<Reloadable<reqwest::Client>>,
     urls: Vec<Url>,
     authorization: Option<HeaderValue>,
+    on_reload_error: Option<fn(&tls::ReloadError)>,
 }
 
 impl AdminClient {
@@ -48,8 +48,10 @@ impl AdminClient {
     /// A request with the user's credentials. `route` begins with a slash.
     pub fn request(&self, method: Method, server: &Url, route: &str) -> RequestBuilder {
         let url = format!("{}{route}", server.as_str().trim_end_matches('/'));
-        if let Err(error) = self.http.refresh() {
-            let _ = writeln!(io::stderr(), "{error}");
+        if let Err(error) = self.http.refresh()
+            && let Some(report) = self.on_reload_error
+        {
+            report(&error);
         }
         let request = self.http.current().request(method, url);
         match &self.authorization {

@@ -22,6 +22,8 @@ pub struct Options {
     pub cert: Option<PathBuf>,
     /// The private key of `cert`, as PEM.
     pub key: Option<PathBuf>,
+    /// Called when changed TLS files cannot be used. Requests go on with the previous ones.
+    pub on_reload_error: Option<fn(&tls::ReloadError)>,
 }
 
 /// Omits the credentials.
@@ -39,7 +41,12 @@ impl Options {
         let (args, is_plain) = (self.clone(), urls.iter().all(|url| url.scheme() == "http"));
         let files = [&self.cacert, &self.cert, &self.key].into_iter().flatten().cloned().collect();
         let http = Reloadable::new(files, move || args.http_client(is_plain))?;
-        Ok(AdminClient { http: Arc::new(http), urls, authorization })
+        Ok(AdminClient {
+            http: Arc::new(http),
+            urls,
+            authorization,
+            on_reload_error: self.on_reload_error,
+        })
     }
 
     fn http_client(&self, is_plain: bool) -> Result<reqwest::Client, Error> {

@@ -4,16 +4,17 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
-use command_line::{Failure, Moment, Output};
 use history::Position;
 use history::json::{self, Extras};
 use peer::changes::{Change, Nodes, Restriction, resolve};
 use proto::path::is_within;
+use ops::{Failure, Moment};
 use proto::{SessionId, StatPersisted, Zxid};
 
-use super::restore::as_data_dir;
 use crate::error::{Result, refuse};
+use crate::observer::Observer;
 use crate::replay::State;
+use crate::restore::as_data_dir;
 use crate::source::{Archive, Files, Source, decode};
 use crate::store;
 
@@ -48,12 +49,12 @@ impl StoredChanges<'_> {
     /// Gives `each` the JSON of each change, oldest first.
     pub fn read(
         &self,
-        output: Output,
+        observer: &dyn Observer,
         each: &mut dyn FnMut(&str) -> Result<(), Failure>,
     ) -> Result<()> {
         let (after, since_ms) = self.start()?;
         let source: Box<dyn Source> = match as_data_dir(self.from, self.from_log_dir) {
-            Some(dir) => Box::new(Files::open(dir, self.from_log_dir, output)?),
+            Some(dir) => Box::new(Files::open(dir, self.from_log_dir, observer)?),
             None => Box::new(Archive::open(store::open(self.from)?)?),
         };
         let spans = source.spans();
@@ -68,10 +69,10 @@ impl StoredChanges<'_> {
             each(&String::from_utf8_lossy(&line))
         };
         for span in spans {
-            output.note(&format!("reading the changes from {}", span.text()));
+            observer.note(&format!("reading the changes from {}", span.text()));
             let oldest = span.snapshots[0];
             if !self.is_recursive {
-                let tree = State::load(&*source, oldest, Some(self.path), output)?.tree;
+                let tree = State::load(&*source, oldest, Some(self.path), observer)?.tree;
                 // Java's snapshot may have a later version, which the log has too.
                 let is_older =
                     |stat: StatPersisted| Zxid::ZERO < stat.mzxid && stat.mzxid <= oldest;

@@ -4,13 +4,12 @@
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use backup::{Admin, Error, Result, Status};
+use client::SessionId;
 use command_line::{CLEANUP_TIMEOUT, ClientPort, Output, Target, parse_servers};
 use ops::runtime::wait_for;
-use proto::SessionId;
 
-use super::with_session;
-use crate::admin::{Admin, Status};
-use crate::error::{Error, Result, refuse};
+use super::write_back::with_session;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Another server's client may end by chance with the same session id, but hardly so often in a row.
@@ -76,11 +75,11 @@ fn find_among_servers(mut admins: Vec<Admin>, port: &ClientPort, output: Output)
     if let Some(problem) = problem.or(unreachable.filter(|_| !has_answer)) {
         return Err(problem);
     }
-    refuse!(
+    Err(Error::Refused(format!(
         "nothing was changed: OXKEEPER_ADMIN names the admin port of no running server in {}; name \
          theirs with --admin",
         port.servers
-    )
+    )))
 }
 
 /// Whether the admin port sees sessions on `port` begin and end.
