@@ -1,3 +1,5 @@
+//! Parses `host:port,host:port/chroot`.
+
 use std::fmt;
 
 use crate::Error;
@@ -13,6 +15,24 @@ pub struct Server {
     pub host: String,
     /// The client port.
     pub port: u16,
+}
+
+impl Server {
+    /// The servers of a connect string. A chroot at its end is ignored.
+    ///
+    /// # Errors
+    /// When it names no server, or a port is invalid.
+    pub fn parse_all(text: &str) -> Result<Vec<Self>, Error> {
+        let (servers, _) = split_chroot(text);
+        let names = servers.split(',').map(str::trim).filter(|name| !name.is_empty());
+        let servers: Vec<Server> = names.map(server).collect::<Result<_, _>>()?;
+        if servers.is_empty() {
+            let detail =
+                format!("'{text}' names no server; give host:port[,host:port...][/chroot]");
+            return Err(Error::bad_argument(detail));
+        }
+        Ok(servers)
+    }
 }
 
 impl fmt::Display for Server {
@@ -33,19 +53,18 @@ pub(crate) struct ConnectString {
 
 impl ConnectString {
     pub fn parse(text: &str) -> Result<Self, Error> {
-        let (servers, chroot) = text.split_at(text.find('/').unwrap_or(text.len()));
+        let (_, chroot) = split_chroot(text);
         if !chroot.is_empty() {
             path::check(chroot)?;
         }
-        let names = servers.split(',').map(str::trim).filter(|name| !name.is_empty());
-        let servers: Vec<Server> = names.map(server).collect::<Result<_, _>>()?;
-        if servers.is_empty() {
-            let detail =
-                format!("'{text}' names no server; give host:port[,host:port...][/chroot]");
-            return Err(Error::bad_argument(detail));
-        }
-        Ok(ConnectString { servers, chroot: Chroot::new(chroot) })
+        Ok(ConnectString { servers: Server::parse_all(text)?, chroot: Chroot::new(chroot) })
     }
+}
+
+/// Splits a connect string into its servers and its chroot, which is empty or begins with a slash.
+/// Neither part is validated.
+pub fn split_chroot(text: &str) -> (&str, &str) {
+    text.split_at(text.find('/').unwrap_or(text.len()))
 }
 
 fn server(text: &str) -> Result<Server, Error> {

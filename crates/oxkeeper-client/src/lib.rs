@@ -66,7 +66,7 @@ mod security;
 mod watcher;
 
 pub use client::{Client, Session};
-pub use connect_string::Server;
+pub use connect_string::{Server, split_chroot};
 #[cfg(feature = "sasl")]
 pub use credentials::Identity;
 #[cfg(feature = "kerberos")]

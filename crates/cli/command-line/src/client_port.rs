@@ -10,7 +10,7 @@ use ops::Failure;
 use recipes::ClientSource;
 use tls::rustls::ClientConfig;
 
-use crate::addressing::{parse_servers, split_chroot};
+use crate::addressing::parse_servers;
 use crate::client_settings::ClientSettings;
 use crate::connection::Connection;
 use crate::output::Output;
@@ -41,7 +41,8 @@ impl ClientPort {
 
     #[must_use]
     pub fn without_chroot(&self) -> Self {
-        self.at(split_chroot(&self.servers).0)
+        let (servers, _) = client::split_chroot(&self.servers);
+        self.at(servers)
     }
 
     pub(crate) fn timeout(&self) -> Duration {

@@ -9,7 +9,7 @@ use ops::Failure;
 use recipes::ClientSource;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::addressing::split_chroot;
+use crate::addressing::chroot_of;
 use crate::client_port::ClientPort;
 use crate::output::Output;
 
@@ -101,7 +101,7 @@ impl Connection {
 
     /// The length of the chroot, which requests carry in front of every path.
     pub fn chroot_len(&self) -> usize {
-        split_chroot(&self.port.servers).1.len()
+        chroot_of(&self.port.servers).len()
     }
 
     /// Awaits `work`, and reports meanwhile when the connection is lost for long, and restored.

@@ -148,7 +148,7 @@ impl Target {
 
     /// Empty, or a path.
     pub fn chroot(&self) -> &str {
-        self.servers.as_ref().map_or("", |servers| split_chroot(&servers.text).1)
+        self.servers.as_ref().map_or("", |servers| chroot_of(&servers.text))
     }
 
     /// A path below the chroot, as the servers know it.
@@ -266,27 +266,16 @@ impl Target {
     }
 }
 
-/// The servers of a connect string, and its chroot, which is empty or begins with a slash.
-pub(crate) fn split_chroot(servers: &str) -> (&str, &str) {
-    let servers = servers.trim_end_matches('/');
-    servers.split_at(servers.find('/').unwrap_or(servers.len()))
+/// The chroot of a connect string, without a slash at its end: empty, or a path.
+pub(crate) fn chroot_of(servers: &str) -> &str {
+    let (_, chroot) = client::split_chroot(servers);
+    chroot.trim_end_matches('/')
 }
 
 /// The servers of a connect string.
 pub fn parse_servers(servers: &str) -> Result<Vec<Server>, Failure> {
-    let invalid = || {
+    Server::parse_all(servers).map_err(|_| {
         let expected = "give host:port[,host:port...][/chroot]";
         Failure::invalid(format!("invalid --servers: {servers:?} names no server; {expected}"))
-    };
-    let parse = |text: &str| {
-        let (host, port) = match text.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            Some((host, port)) => (host, port.strip_prefix(':').unwrap_or(port)),
-            None => text.rsplit_once(':').unwrap_or((text, "")),
-        };
-        let port = if port.is_empty() { 2181 } else { port.parse().ok()? };
-        Some(Server { host: host.to_owned(), port })
-    };
-    let names = split_chroot(servers).0.split(',').map(str::trim).filter(|name| !name.is_empty());
-    let servers: Option<Vec<_>> = names.map(parse).collect();
-    servers.filter(|servers| !servers.is_empty()).ok_or_else(invalid)
+    })
 }
