@@ -7,6 +7,7 @@ pub mod query;
 pub mod report;
 pub mod slow;
 mod tenant;
+pub mod txn_header;
 
 pub use tenant::Tenant;
 

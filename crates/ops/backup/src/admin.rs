@@ -3,6 +3,7 @@
 use std::io::{self, Cursor, Read};
 use std::time::Duration;
 
+use admin_types::txn_header;
 use history::Stamp;
 use ops::admin_port::{
     self, AdminClient, Error as AdminError, Method, RequestBuilder, Response, StatusCode, Url,
@@ -174,9 +175,8 @@ pub(crate) enum LogItem<'a> {
 }
 
 fn last_stamp(range: &Range) -> Option<Stamp> {
-    // In a header, the time follows the session, the request and the zxid.
-    let time = range.last_header.as_ref()?.get(40..56)?;
-    Some(Stamp { zxid: range.last, time_ms: i64::from_str_radix(time, 16).ok()? })
+    let time_ms = txn_header::time_ms(range.last_header.as_ref()?)?;
+    Some(Stamp { zxid: range.last, time_ms })
 }
 
 impl LogStream {

@@ -3,6 +3,7 @@
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use admin_types::txn_header;
 use proto::jute::Reader;
 use proto::{TxnDigest, TxnHeader, TxnRecord, Zxid};
 
@@ -183,7 +184,7 @@ impl<'a> Shipper<'a> {
         let segment = self.write_segment(&manifest)?;
         let range = manifest.ranges.last_mut().expect("a range begins before its log is read");
         if let Some((segment, header)) = segment {
-            (range.last, range.last_header) = (segment.last, Some(hex(&header)));
+            (range.last, range.last_header) = (segment.last, Some(txn_header::to_hex(&header)));
             range.last_digest = tree_digest(&self.last_txn);
             range.segments.push(segment);
         }
@@ -240,11 +241,4 @@ impl<'a> Shipper<'a> {
 fn tree_digest(txn: &[u8]) -> Option<i64> {
     let digest = TxnRecord::decode(&mut Reader::with_limits(txn, LIMITS)).ok()?.digest?;
     (digest.version == TxnDigest::VERSION).then_some(digest.tree_digest)
-}
-
-/// As the server sends it.
-fn hex(header: &TxnHeader) -> String {
-    let mut bytes = Vec::new();
-    header.encode(&mut bytes);
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

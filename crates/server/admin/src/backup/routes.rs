@@ -18,13 +18,14 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use admin_types::txn_header;
 use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use history::Record;
-use proto::{SessionId, TxnHeader, Zxid};
 use rbac::Capability;
+use proto::{SessionId, Zxid};
 use serde::Deserialize;
 use serde_json::json;
 use server::control::{PROCESS_ID, ServerHandle, wall_ms};
@@ -171,7 +172,7 @@ fn snapshot(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> O
         "name": path.file_name().map(|name| name.to_string_lossy()),
         "bytes": file.metadata()?.len(),
         "taken_ms": wall_ms(),
-        "txn_header": header.as_ref().map(hex),
+        "txn_header": header.as_ref().map(txn_header::to_hex),
         "tree_digest": server.history().files().stated_digest(zxid),
         "txn_time_ms": header.map(|header| header.time_ms),
     });
@@ -206,7 +207,7 @@ fn log(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Outcom
     let history = server.history();
     let mut reader = history.txns(after)?;
     let headers = match history.record_at(after) {
-        Record::Known(header) => vec![("txn-header", hex(&header))],
+        Record::Known(header) => vec![("txn-header", txn_header::to_hex(&header))],
         // No header equals this, so the backup command of any release refuses.
         Record::Replaced => vec![("txn-header", "replaced".to_owned())],
         Record::Missing => {
@@ -244,12 +245,6 @@ fn log(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Outcom
         out.flush()?;
         thread::sleep(HEARTBEAT_INTERVAL.saturating_sub(began.elapsed()));
     }
-}
-
-fn hex(header: &TxnHeader) -> String {
-    let mut bytes = Vec::new();
-    header.encode(&mut bytes);
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn write_frame(out: &mut impl Write, content: &[u8]) -> io::Result<()> {
