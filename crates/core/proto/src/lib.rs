@@ -24,6 +24,7 @@ pub mod read_barrier;
 mod reply;
 mod request;
 pub mod session;
+mod split_mix;
 mod stat;
 mod txn;
 mod writer;
@@ -45,6 +46,7 @@ pub use request::{
     AddWatchMode, CreateRequest, Reconfig, Request, RequestError, RequestHeader, SetWatches,
     WatcherKind,
 };
+pub use split_mix::split_mix64;
 pub use stat::{Stat, StatPersisted};
 pub use txn::{CreateKind, CreateTxn, Txn, TxnDigest, TxnError, TxnHeader, TxnRecord, ZxidDigest};
 pub use writer::Writer;

@@ -20,11 +20,7 @@ impl Rng {
         if self.is_fixed {
             return 0;
         }
-        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.state;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ (z >> 31)
+        proto::split_mix64(&mut self.state)
     }
 
     /// A number from `low` to `high`, both included.
