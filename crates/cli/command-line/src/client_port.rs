@@ -7,6 +7,7 @@ use client::{Options, Server, Session};
 use futures_util::future::join_all;
 use net::Ports;
 use ops::Failure;
+use ops::probe::{self, ServerState};
 use recipes::ClientSource;
 use tls::rustls::ClientConfig;
 
@@ -76,12 +77,12 @@ impl ClientPort {
 
     /// Sends a four-letter word. The error completes a sentence that begins with the server.
     pub async fn ask(&self, server: &Server, word: &str) -> Result<String, String> {
-        let (Server { host, port }, tls, word) =
-            (server.clone(), self.tls.clone(), word.to_owned());
-        let asking = tokio::task::spawn_blocking(move || match tls {
-            Some(tls) => net::ask_word_tls(&host, port, &word, ASK_TIMEOUT, tls),
-            None => net::ask_word(&host, port, &word, ASK_TIMEOUT),
-        });
+        let asking = {
+            let server = server.clone();
+            let word = word.to_owned();
+            let tls = self.tls.clone();
+            tokio::task::spawn_blocking(move || probe::ask_word(&server, &word, ASK_TIMEOUT, tls))
+        };
         let answer = asking.await.map_err(|error| error.to_string())?;
         let cause = match answer {
             // A TLS alert begins with a control character.
@@ -99,7 +100,12 @@ impl ClientPort {
         Err(format!("does not answer ({})", mismatch.unwrap_or(cause + self.tls_advice())))
     }
 
-    /// `None` if the server does not tell them.
+    /// Asks a server for its role, zxid and version.
+    pub async fn ask_state(&self, server: &Server) -> Result<ServerState, String> {
+        Ok(ServerState::parse(&self.ask(server, "srvr").await?))
+    }
+
+    /// Asks a server for its ports and its process; `None` if it does not tell them.
     pub async fn ask_ports(&self, server: &Server) -> Result<Option<Ports>, String> {
         let word = format!("srvr{}", String::from_utf8_lossy(Ports::ARGUMENT));
         let began = Instant::now();

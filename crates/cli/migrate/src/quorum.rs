@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use admin_types::members::Role;
 use client::Server;
 use command_line::{Failure, parse_servers};
 use config::{Config, Member, ServerId, SystemProperties};
 use futures_util::future::join_all;
 use membership::Configuration;
-use net::Srvr;
+use ops::probe::server_id_of;
 
 use crate::process::Process;
 use crate::site::Site;
@@ -75,14 +76,14 @@ async fn serving_id(site: &Site, config: &Config, server: &Server) -> Option<i64
     for is_secure in [false, true].into_iter().filter(|it| !it || config.listeners.secure.is_some())
     {
         let port = site.port(server, is_secure, config).ok()?;
-        let Ok(srvr) = port.ask(server, "srvr").await else { continue };
-        Srvr(&srvr).mode().filter(|mode| matches!(*mode, "leader" | "follower"))?;
+        let Ok(state) = port.ask_state(server).await else { continue };
+        if !matches!(state.role, Role::Leader | Role::Follower) {
+            return None;
+        }
         let connection = port.open(command_line::Output { is_quiet: true, ..site.output }).ok()?;
-        let id = connection.run_once(async |client| Ok(client.session().id.0 >> 56 & 0xff)).await;
+        let id = connection.run_once(async |client| Ok(server_id_of(client))).await;
         // A server that requires a login may end the session at once, but has given its id.
-        return id.ok().or(Some(connection.source.client().session().id.0)
-            .filter(|id| *id != 0)
-            .map(|id| id >> 56 & 0xff));
+        return id.unwrap_or_else(|_| server_id_of(&connection.source.client()));
     }
     None
 }

@@ -1,8 +1,10 @@
-//! The formats that servers share with `oxkeeper limit`, `top` and `events`: the stored [`limits`],
-//! and the [`report`] of a server's load, [`slow`] requests or [`events`], with its [`query`].
+//! The formats that servers share with commands: the stored [`limits`]; the [`report`] of a server's
+//! load, [`slow`] requests or [`events`], with its [`query`]; the [`members`] of an ensemble; and the
+//! [`txn_header`] of a backup.
 
 pub mod events;
 pub mod limits;
+pub mod members;
 pub mod query;
 pub mod report;
 pub mod slow;

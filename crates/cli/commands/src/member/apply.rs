@@ -1,11 +1,11 @@
 //! Makes the ensemble's list equal to a given one, one server at a time.
 
+use admin_types::members::{List, Member};
 use command_line::prompt::confirm;
 use command_line::{Failure, Outcome, Output};
 
 use super::change::{Change, join, print_summary};
 use super::ensemble::Ensemble;
-use super::list::{List, Member};
 use super::new_server::NewServer;
 
 /// The version of a list that no leader has confirmed.

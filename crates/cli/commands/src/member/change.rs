@@ -1,12 +1,12 @@
 //! Adds, removes and replaces servers. Each step is derived from the present list, so that an
 //! interrupted change can be continued.
 
+use admin_types::members::{List, Member, Role};
 use command_line::{Failure, Outcome, Output};
 use serde_json::json;
 
 use super::ensemble::Ensemble;
 use super::instructions;
-use super::list::{List, Member};
 use super::new_server::NewServer;
 
 /// A server that is at most this many transactions behind has caught up.
@@ -86,7 +86,7 @@ impl Change {
             let new = self.joining.as_ref();
             let is_absent = |new: &NewServer| {
                 list.member(new.id)
-                    .is_some_and(|it| it.version.is_none() && !it.voter && it.role != "looking")
+                    .is_some_and(|it| it.version.is_none() && !it.voter && it.role != Role::Looking)
             };
             match step {
                 Step::Done => return Ok((list, is_changed)),
@@ -154,35 +154,39 @@ impl Change {
                 false => Err(Failure::new(format!(
                     "server {id} exists at {address}; choose another id, or use `member replace`"
                 ))),
-                true if listed.is_up() && listed.role != "unknown" => Err(Failure::new(format!(
-                    "server {id} still runs at {address}; stop it, or give the new one another id"
-                ))),
+                true if listed.is_up() && listed.role != Role::Unknown => {
+                    Err(Failure::new(format!(
+                        "server {id} still runs at {address}; stop it, or give the new one another id"
+                    )))
+                }
                 true => check_quorum(&stay, 0).map(|()| Step::AddObserver),
             };
         }
         let id = new.id;
         if listed.voter {
-            match listed.role.as_str() {
+            match &listed.role {
                 // It has lost its data, and comes back at the same address.
-                "unreachable" if self.leaving == Some(id) => {
+                Role::Unreachable if self.leaving == Some(id) => {
                     return check_quorum(&stay, 0).map(|()| Step::AddObserver);
                 }
-                "looking" => return Ok(Step::Wait(format!("server {id} is synchronizing"))),
+                Role::Looking => return Ok(Step::Wait(format!("server {id} is synchronizing"))),
                 _ => {}
             }
             return leaving.map_or(Ok(Step::Done), |_| check_quorum(&stay, 0).map(|()| finish));
         }
-        Ok(match (listed.role.as_str(), listed.lag) {
-            ("observer", Some(lag)) if lag > LAG_MAX => {
+        Ok(match (&listed.role, listed.lag) {
+            (Role::Observer, Some(lag)) if lag > LAG_MAX => {
                 Step::Wait(format!("server {id} is {lag} transactions behind"))
             }
-            ("observer", _) if new.stays_observer && leaving.is_none() => Step::Done,
-            ("observer", _) => {
+            (Role::Observer, _) if new.stays_observer && leaving.is_none() => Step::Done,
+            (Role::Observer, _) => {
                 check_quorum(&stay, votes)?;
                 let up = stay.iter().filter(|member| member.is_up()).count();
                 if 2 * up > stay.len() + votes { finish } else { Step::Unlist(id) }
             }
-            ("looking" | "follower", _) => Step::Wait(format!("server {id} is synchronizing")),
+            (Role::Looking | Role::Follower, _) => {
+                Step::Wait(format!("server {id} is synchronizing"))
+            }
             _ => Step::Wait(format!("waiting for server {id} to start")),
         })
     }

@@ -2,11 +2,10 @@
 
 use std::time::{Duration, Instant};
 
+use admin_types::members::{List, Member};
 use command_line::{Failure, Output, Target, exit_code};
 use ops::admin_port::{self, AdminClient, Error, Method, Url};
 use serde_json::Value;
-
-use super::list::{List, Member};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long an ensemble may be unable to take a step, for example without a leader.

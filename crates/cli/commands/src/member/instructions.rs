@@ -1,9 +1,9 @@
 //! What the operator has to do by hand.
 
+use admin_types::members::List;
 use command_line::{Failure, Output, escape_controls};
 
 use super::change::{Change, join};
-use super::list::List;
 use super::new_server::NewServer;
 
 /// Prints the configuration of a server that is listed as an observer and does not run yet.

@@ -1,8 +1,7 @@
 //! The server that a command line describes.
 
+use admin_types::members::{List, Member};
 use command_line::Failure;
-
-use super::list::{List, Member};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct NewServer {

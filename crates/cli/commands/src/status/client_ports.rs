@@ -1,156 +1,196 @@
 //! The members of an ensemble, from `/zookeeper/config` and each one's answer to `srvr`.
 
-use client::{Server, Zxid};
+use admin_types::members::{List, Member, Role};
+use client::Server;
 use command_line::{ClientPort, Failure, Output, parse_servers};
-use config::{Member as Line, Role};
+use config::{Member as Line, Membership};
 use futures_util::future::join_all;
-use net::Srvr;
-
-use crate::member::list::{List, Member};
+use ops::probe::{ServerState, server_id_of};
 
 /// What one client port has said.
-struct Seen {
+struct Answer {
     server: Server,
     id: Option<i64>,
     is_observer: bool,
-    srvr: Result<String, String>,
+    state: Result<ServerState, String>,
+}
+
+/// A line of the server list, and the client port that it probably means.
+struct Listed<'a> {
+    line: &'a Line,
+    client_port: Option<Server>,
 }
 
 pub(super) async fn list(port: &ClientPort, output: Output) -> Result<List, Failure> {
-    let mut seen = ask_all(port, parse_servers(&port.servers)?).await;
-    if seen.iter().all(|it| it.srvr.is_err()) {
-        let problems =
-            seen.iter().filter_map(|it| Some(format!("{} {}", it.server, it.srvr.as_ref().err()?)));
-        let problems = problems.collect::<Vec<_>>().join("; ");
-        let text =
-            format!("{problems}. Check --servers or OXKEEPER_SERVERS, and that a server runs");
-        return Err(Failure::new(text).named("unreachable"));
+    let answers = ask_all(port, parse_servers(&port.servers)?).await;
+    require_one(&answers)?;
+    let serving = answers.iter().find(|answer| answer.role().has_leader());
+    let mut list = match serving.map(|answer| answer.server.clone()) {
+        Some(serving) => whole_ensemble(port, &serving, answers, output).await?,
+        None => named_servers(&answers),
+    };
+    list.compute_lag();
+    Ok(list)
+}
+
+fn require_one(answers: &[Answer]) -> Result<(), Failure> {
+    if answers.iter().any(|answer| answer.state.is_ok()) {
+        return Ok(());
     }
-    let in_quorum = seen.iter().find(|it| it.is_in_quorum());
-    let Some(serving) = in_quorum.map(|it| it.server.clone()) else {
-        let standalone = seen.iter().all(|it| matches!(it.role(), "standalone" | "unreachable"));
-        let members = seen
-            .iter()
-            .map(|it| it.member(it.id.unwrap_or(0), it.server.to_string(), !it.is_observer));
-        // A standalone server is no member of the others' ensemble.
-        let members = members.filter(|member| standalone || member.role != "standalone");
-        return Ok(with_lag(List { standalone, members: members.collect(), ..List::default() }));
-    };
-    let connection = port.at(&serving.to_string()).open(output)?;
-    let config =
-        connection.run_once(async |client| Ok(client.get("/zookeeper/config").await?.0)).await?;
-    let config = config::read_members(config.bytes().unwrap_or_default()).map_err(|error| {
-        Failure::new(format!("cannot use /zookeeper/config of {serving}: {error}"))
-    })?;
-    let lines: Vec<&Line> = config.members.values().collect();
-    // Servers on different hosts mostly use the same port.
-    let address = |line: &Line| {
-        let (host, client) = (&line.addresses.first()?.host, line.client.as_ref());
-        let is_there = |other: &&&Line| other.addresses.first().is_some_and(|it| it.host == *host);
-        let is_alone = lines.iter().filter(is_there).count() == 1;
-        let port = client.map(|it| it.port).or(is_alone.then_some(serving.port))?;
-        let bound = client.and_then(|it| it.host.as_ref()).filter(|it| !net::is_wildcard(it));
-        Some(Server { host: bound.unwrap_or(host).clone(), port })
-    };
-    let find = |seen: &[Seen], line: &Line| {
-        let by_address = || {
-            seen.iter().position(|it| it.id.is_none() && Some(&it.server) == address(line).as_ref())
-        };
-        seen.iter().position(|it| it.id == Some(line.id.0)).or_else(by_address)
-    };
-    let is_listed = |it: &Seen| lines.iter().any(|line| address(line).as_ref() == Some(&it.server));
-    for unknown in
-        seen.iter_mut().filter(|it| it.id.is_none() && it.is_in_quorum() && !is_listed(it))
-    {
-        // A session's id begins with that of the server that made it.
-        let connection = port.at(&unknown.server.to_string()).open(output)?;
-        let id = connection.run_once(async |client| Ok(client.session().id.0 >> 56 & 0xff)).await;
-        unknown.id = id.ok();
-    }
-    let missing = lines
-        .iter()
-        .copied()
-        .filter(|line| find(&seen, line).is_none())
-        .filter_map(address)
+    let problems = answers.iter().filter_map(Answer::problem).collect::<Vec<_>>().join("; ");
+    let text = format!("{problems}. Check --servers or OXKEEPER_SERVERS, and that a server runs");
+    Err(Failure::new(text).named("unreachable"))
+}
+
+/// Only the servers that the user has named: without a leader, the server list cannot be read.
+fn named_servers(answers: &[Answer]) -> List {
+    let standalone =
+        answers.iter().all(|answer| matches!(answer.role(), Role::Standalone | Role::Unreachable));
+    let mut members: Vec<Member> = answers.iter().map(Answer::member).collect();
+    // A standalone server is no member of the others' ensemble.
+    members.retain(|member| standalone || member.role != Role::Standalone);
+    List { standalone, members, ..List::default() }
+}
+
+/// Reads the server list from `serving`, and asks the members that have no answer yet.
+async fn whole_ensemble(
+    port: &ClientPort,
+    serving: &Server,
+    mut answers: Vec<Answer>,
+    output: Output,
+) -> Result<List, Failure> {
+    let config = read_server_list(port, serving, output).await?;
+    let listed: Vec<_> = config
+        .members
+        .values()
+        .map(|line| Listed { line, client_port: client_port(line, &config, serving.port) })
         .collect();
-    seen.extend(ask_all(port, missing).await);
+
+    // A Java server that the user has named by another address shows its id only in a session.
+    for answer in &mut answers {
+        let is_listed = listed.iter().any(|member| member.is_at(&answer.server));
+        if answer.id.is_none() && answer.role().has_leader() && !is_listed {
+            let connection = port.at(&answer.server.to_string()).open(output)?;
+            let id = connection.run_once(async |client| Ok(server_id_of(client))).await;
+            answer.id = id.ok().flatten();
+        }
+    }
+    let missing = listed.iter().filter(|member| member.find(&answers).is_none());
+    let missing = missing.filter_map(|member| member.client_port.clone()).collect();
+    answers.extend(ask_all(port, missing).await);
     // The sessions above were writes, so the first answers would look like lag.
-    let again = join_all(seen.iter().map(|it| async {
-        match it.srvr {
-            Ok(_) => Some(port.ask(&it.server, "srvr").await),
-            Err(_) => None,
-        }
-    }));
-    for (srvr, it) in again.await.into_iter().zip(&mut seen) {
-        it.srvr = srvr.unwrap_or(it.srvr.clone());
-    }
-    let member = |line: &Line| match find(&seen, line) {
-        Some(at) => seen[at].member(line.id.0, line.to_string(), line.role == Role::Participant),
-        None => Member {
-            id: line.id.0,
-            address: Some(line.to_string()),
-            voter: line.role == Role::Participant,
-            role: "unknown".to_owned(),
-            problem: Some("its client port is not in the server list".to_owned()),
-            ..Member::default()
-        },
-    };
-    let members: Vec<Member> = lines.iter().copied().map(member).collect();
-    let leader = members.iter().find(|member| member.role == "leader").map(|member| member.id);
+    join_all(answers.iter_mut().map(|answer| answer.refresh(port))).await;
+
+    let members: Vec<Member> = listed.iter().map(|member| member.describe(&answers)).collect();
+    let leader = members.iter().find(|member| member.role == Role::Leader).map(|member| member.id);
     let has_special_quorum = config.to_text().lines().any(|line| line.starts_with("group."));
-    Ok(with_lag(List { leader, members, has_special_quorum, ..List::default() }))
+    Ok(List { leader, members, has_special_quorum, ..List::default() })
 }
 
-async fn ask_all(port: &ClientPort, servers: Vec<Server>) -> Vec<Seen> {
-    let ask = async |server: Server| {
-        let srvr = port.ask(&server, "srvr").await;
-        let is_java = srvr
-            .as_deref()
-            .map(Srvr)
-            .is_ok_and(|it| it.version().is_some_and(|it| !it.contains("oxkeeper")));
-        let ports = if srvr.is_err() || is_java { Ok(None) } else { port.ask_ports(&server).await };
-        let ports = ports.ok().flatten().unwrap_or_default();
-        Seen { id: ports.id, is_observer: ports.is_observer, server, srvr }
-    };
-    join_all(servers.into_iter().map(ask)).await
+async fn read_server_list(
+    port: &ClientPort,
+    serving: &Server,
+    output: Output,
+) -> Result<Membership, Failure> {
+    let connection = port.at(&serving.to_string()).open(output)?;
+    let (data, _) =
+        connection.run_once(async |client| Ok(client.get("/zookeeper/config").await?)).await?;
+    config::read_members(data.bytes().unwrap_or_default()).map_err(|error| {
+        Failure::new(format!("cannot use /zookeeper/config of {serving}: {error}"))
+    })
 }
 
-impl Seen {
-    fn is_in_quorum(&self) -> bool {
-        matches!(self.role(), "leader" | "follower" | "observer")
+/// The client port of a line. If it has none, a server that is alone on its host is taken to use
+/// `usual_port`, because servers on different hosts mostly use the same.
+fn client_port(line: &Line, config: &Membership, usual_port: u16) -> Option<Server> {
+    let host = &line.addresses.first()?.host;
+    if let Some(client) = &line.client {
+        let bound = client.host.as_ref().filter(|bound| !net::is_wildcard(bound));
+        return Some(Server { host: bound.unwrap_or(host).clone(), port: client.port });
+    }
+    let addresses = config.members.values().filter_map(|other| other.addresses.first());
+    let is_alone = addresses.filter(|address| address.host == *host).count() == 1;
+    is_alone.then(|| Server { host: host.clone(), port: usual_port })
+}
+
+async fn ask_all(port: &ClientPort, servers: Vec<Server>) -> Vec<Answer> {
+    join_all(servers.into_iter().map(|server| Answer::ask(port, server))).await
+}
+
+impl Listed<'_> {
+    fn is_at(&self, server: &Server) -> bool {
+        self.client_port.as_ref() == Some(server)
     }
 
-    fn role(&self) -> &str {
-        match self.srvr.as_deref().map(|text| Srvr(text).mode()) {
-            Ok(Some(mode @ ("leader" | "follower" | "observer" | "standalone"))) => mode,
-            Ok(_) => "looking",
-            Err(_) => "unreachable",
-        }
+    /// The answer of this member: by its id, or else by its address.
+    fn find<'a>(&self, answers: &'a [Answer]) -> Option<&'a Answer> {
+        let by_id = answers.iter().find(|answer| answer.id == Some(self.line.id.0));
+        by_id.or_else(|| {
+            answers.iter().find(|answer| answer.id.is_none() && self.is_at(&answer.server))
+        })
     }
 
-    fn member(&self, id: i64, address: String, voter: bool) -> Member {
-        let srvr = Srvr(self.srvr.as_deref().unwrap_or_default());
+    fn describe(&self, answers: &[Answer]) -> Member {
+        let reported = match self.find(answers) {
+            Some(answer) => answer.member(),
+            None => Member {
+                role: Role::Unknown,
+                problem: Some("its client port is not in the server list".to_owned()),
+                ..Member::default()
+            },
+        };
         Member {
-            id,
-            address: Some(address),
-            voter,
-            role: self.role().to_owned(),
-            zxid: srvr.zxid().map(|zxid| Zxid(zxid).to_string()),
-            lag: None,
-            version: srvr.version().and_then(|it| it.split(',').next()).map(str::to_owned),
-            problem: self.srvr.as_ref().err().map(|why| format!("{} {why}", self.server)),
+            id: self.line.id.0,
+            address: Some(self.line.to_string()),
+            voter: self.line.role == config::Role::Participant,
+            ..reported
         }
     }
 }
 
-/// Earlier epochs are complete on every server that serves.
-fn with_lag(mut list: List) -> List {
-    let zxid = |member: &Member| Zxid::parse(member.zxid.as_ref()?);
-    let newest = list.members.iter().filter_map(zxid).max().unwrap_or(Zxid::ZERO);
-    for member in &mut list.members {
-        let counter =
-            zxid(member).map(|own| if own.epoch() == newest.epoch() { own.counter() } else { 0 });
-        member.lag = counter.map(|counter| u64::from(newest.counter() - counter));
+impl Answer {
+    async fn ask(port: &ClientPort, server: Server) -> Self {
+        let state = port.ask_state(&server).await;
+        let may_tell_id = state.as_ref().is_ok_and(|state| !state.is_java());
+        let mut answer = Answer { server, id: None, is_observer: false, state };
+        if may_tell_id && let Ok(Some(ports)) = port.ask_ports(&answer.server).await {
+            answer.id = ports.id;
+            answer.is_observer = ports.is_observer;
+        }
+        answer
     }
-    list
+
+    /// Asks the server again, unless that would only repeat a timeout.
+    async fn refresh(&mut self, port: &ClientPort) {
+        if self.state.is_ok() {
+            self.state = port.ask_state(&self.server).await;
+        }
+    }
+
+    fn role(&self) -> Role {
+        match &self.state {
+            // An unknown role would count as up, but this port has answered without serving.
+            Ok(state) if state.role == Role::Unknown => Role::Looking,
+            Ok(state) => state.role.clone(),
+            Err(_) => Role::Unreachable,
+        }
+    }
+
+    fn problem(&self) -> Option<String> {
+        self.state.as_ref().err().map(|why| format!("{} {why}", self.server))
+    }
+
+    fn member(&self) -> Member {
+        let state = self.state.as_ref().ok();
+        Member {
+            id: self.id.unwrap_or(0),
+            address: Some(self.server.to_string()),
+            voter: !self.is_observer,
+            role: self.role(),
+            zxid: state.and_then(|state| state.zxid),
+            lag: None,
+            version: state.and_then(|state| state.version.clone()),
+            problem: self.problem(),
+        }
+    }
 }

@@ -2,10 +2,11 @@
 
 mod client_ports;
 
+use admin_types::members::{List, Member, Role};
 use command_line::{Failure, Outcome, Output, Target, TargetArgs};
 use serde_json::json;
 
-use crate::member::list::{self, List, Member};
+use crate::member::list;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -82,7 +83,7 @@ async fn list_of(target: &Target, output: Output) -> Result<List, Failure> {
 }
 
 fn is_serving(member: &Member) -> bool {
-    matches!(&*member.role, "leader" | "follower" | "standalone")
+    matches!(member.role, Role::Leader | Role::Follower | Role::Standalone)
 }
 
 /// A leader that has just lost its followers still calls itself one.
@@ -102,6 +103,6 @@ fn has_quorum(list: &List) -> bool {
 fn may_fail(list: &List) -> Option<usize> {
     let voters = list.members.iter().filter(|member| member.voter);
     let (all, up) = (voters.clone().count(), voters.filter(|member| is_serving(member)).count());
-    let is_known = list.members.iter().all(|member| !member.voter || member.role != "unknown");
+    let is_known = list.members.iter().all(|member| !member.voter || member.role != Role::Unknown);
     (is_known && !list.has_special_quorum).then(|| up.saturating_sub(all / 2 + 1))
 }

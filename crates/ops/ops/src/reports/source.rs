@@ -11,6 +11,7 @@ use tokio::time::timeout;
 use super::incidents::{by_own_clock, now_ms};
 use super::load::{self, LoadError};
 use crate::admin_port::{self, AdminClient, Method, Url};
+use crate::probe::server_id_of;
 
 /// A server that takes longer is marked, and the others are shown.
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -43,10 +44,7 @@ impl Source {
         let report = timeout(TIMEOUT, asking).await.unwrap_or_else(late);
         let id = match (&report, &self) {
             (Ok(report), _) => Some(report.server),
-            // A session's id begins with that of the server that made it, also on Java.
-            (Err(_), Source::ClientPort(client)) => {
-                Some(client.session().id.0).filter(|id| *id != 0).map(|id| (id >> 56) & 0xff)
-            }
+            (Err(_), Source::ClientPort(client)) => server_id_of(client),
             (Err(_), Source::AdminPort(..)) => None,
         };
         (id, report)

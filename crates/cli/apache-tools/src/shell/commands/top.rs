@@ -111,12 +111,5 @@ fn query(
     server: Server,
     tls: Option<Arc<ClientConfig>>,
 ) -> tokio::task::JoinHandle<Option<String>> {
-    tokio::task::spawn_blocking(move || {
-        let Server { host, port } = server;
-        let answer = match tls {
-            None => net::ask_word(&host, port, "srvr", TIMEOUT),
-            Some(tls) => net::ask_word_tls(&host, port, "srvr", TIMEOUT, tls),
-        };
-        answer.ok()
-    })
+    tokio::task::spawn_blocking(move || ops::probe::ask_word(&server, "srvr", TIMEOUT, tls).ok())
 }

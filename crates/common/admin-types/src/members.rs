@@ -1,0 +1,162 @@
+//! The answer of `GET /members`: the servers of an ensemble, and what each is doing.
+//!
+//! Commands read it from servers of every release, so a new field needs a default.
+
+use proto::Zxid;
+use serde::{Deserialize, Serialize};
+
+/// An ensemble as one of its servers sees it.
+#[derive(Debug, Default, Deserialize, Serialize)]
+pub struct List {
+    /// The server that has answered.
+    pub server: i64,
+    pub standalone: bool,
+    pub leader: Option<i64>,
+    /// Whether a quorum is counted by groups and weights, or with an oracle.
+    #[serde(default)]
+    pub has_special_quorum: bool,
+    pub reconfig_enabled: bool,
+    pub config_version: String,
+    pub tick_time: i64,
+    pub init_limit: i64,
+    pub sync_limit: i64,
+    pub members: Vec<Member>,
+}
+
+#[derive(Debug, Default, Deserialize, Serialize)]
+pub struct Member {
+    pub id: i64,
+    /// Its line in the server list.
+    pub address: Option<String>,
+    pub voter: bool,
+    pub role: Role,
+    /// The last transaction that the server has applied.
+    #[serde(default, with = "hex_zxid")]
+    pub zxid: Option<Zxid>,
+    /// How many transactions the server is behind the one that is furthest ahead.
+    pub lag: Option<u64>,
+    pub version: Option<String>,
+    /// Why the server could not be asked.
+    pub problem: Option<String>,
+}
+
+/// What a server is doing at the moment.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    Leader,
+    Follower,
+    Observer,
+    Standalone,
+    /// The server runs, but has no leader or is still synchronizing.
+    Looking,
+    /// The server does not answer.
+    Unreachable,
+    /// The server cannot be asked, for example because its client port is not listed.
+    #[default]
+    Unknown,
+    /// A role that a later release has added.
+    #[serde(untagged)]
+    Other(String),
+}
+
+impl List {
+    /// Derives the `lag` of each member from the zxids of all.
+    pub fn compute_lag(&mut self) {
+        let Some(newest) = self.members.iter().filter_map(|member| member.zxid).max() else {
+            return;
+        };
+        for member in &mut self.members {
+            let Some(own) = member.zxid else { continue };
+            // Earlier epochs are complete on every server that serves.
+            let applied = if own.epoch() == newest.epoch() { own.counter() } else { 0 };
+            member.lag = Some(u64::from(newest.counter() - applied));
+        }
+    }
+
+    /// `config_version` as a number; 0 for a list that no leader has confirmed.
+    pub fn version(&self) -> u64 {
+        u64::from_str_radix(self.config_version.trim_start_matches("0x"), 16).unwrap_or(0)
+    }
+
+    pub fn member(&self, id: i64) -> Option<&Member> {
+        self.members.iter().find(|member| member.id == id)
+    }
+}
+
+impl Member {
+    /// A server that cannot be asked counts as up: the leader checks the quorum too.
+    pub fn is_up(&self) -> bool {
+        self.role.has_leader() || self.role == Role::Unknown
+    }
+
+    /// Host, quorum port and election port.
+    pub fn peer_address(&self) -> &str {
+        let peer = self.address.as_deref().unwrap_or_default().split(';').next();
+        peer.and_then(|peer| peer.rsplit_once(':')).map_or("", |(address, _role)| address)
+    }
+}
+
+impl Role {
+    /// The role as JSON and tables spell it.
+    pub fn name(&self) -> &str {
+        match self {
+            Role::Leader => "leader",
+            Role::Follower => "follower",
+            Role::Observer => "observer",
+            Role::Standalone => "standalone",
+            Role::Looking => "looking",
+            Role::Unreachable => "unreachable",
+            Role::Unknown => "unknown",
+            Role::Other(name) => name,
+        }
+    }
+
+    /// Whether the server leads, or is synchronized with a leader.
+    pub fn has_leader(&self) -> bool {
+        matches!(self, Role::Leader | Role::Follower | Role::Observer)
+    }
+}
+
+/// A zxid as a hex string, or null.
+mod hex_zxid {
+    use proto::Zxid;
+    use serde::de::Error;
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub fn serialize<S: Serializer>(zxid: &Option<Zxid>, to: S) -> Result<S::Ok, S::Error> {
+        zxid.map(|zxid| zxid.to_string()).serialize(to)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Zxid>, D::Error> {
+        let Some(text) = Option::<String>::deserialize(from)? else { return Ok(None) };
+        // Unlike `Zxid::parse`, this accepts a negative zxid: one member must not spoil the list.
+        let bits = u64::from_str_radix(text.trim_start_matches("0x"), 16).map_err(Error::custom)?;
+        Ok(Some(Zxid(bits.cast_signed())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_member_of_any_release_is_passed_on_unchanged() {
+        for (role, zxid, is_up) in [
+            ("leader", Some("0x100000002"), true),
+            ("unknown", None, true),
+            ("witness", Some("0xffffffffffffffff"), false),
+        ] {
+            let sent = json!({
+                "id": 1, "address": null, "voter": true, "role": role, "zxid": zxid, "lag": null,
+                "version": null, "problem": null,
+            });
+            let member: Member = serde_json::from_value(sent.clone()).unwrap();
+            assert_eq!(member.role.name(), role);
+            assert_eq!(member.is_up(), is_up);
+            assert_eq!(json!(member), sent);
+        }
+    }
+}
