@@ -131,7 +131,8 @@ impl Client {
     /// If the server rejects it, the client ends in [`State::AuthFailed`].
     pub fn add_auth(&self, scheme: &str, auth: &[u8]) -> Pending<()> {
         let (token, reply) = oneshot::channel();
-        let (scheme, auth) = (scheme.to_owned(), auth.to_owned());
+        let scheme = scheme.to_owned();
+        let auth = auth.to_owned();
         self.send(Input::Authenticate { scheme, auth, token });
         Pending::new(reply, None, body(|_| Ok(())))
     }

@@ -188,11 +188,13 @@ pub(crate) fn parts_of<T>(
         if header.done {
             return Ok(results);
         }
-        results.push(match header.op == OpCode::Error.code() {
-            true => Err(Error::from_code(r.i32()?)),
+        results.push(if header.op == OpCode::Error.code() {
+            Err(Error::from_code(r.i32()?))
+        } else if header.err != 0 {
             // ClickHouse's dialect keeps the type of a read that failed.
-            false if header.err != 0 => Err(Error::from_code(header.err)),
-            false => Ok(read(header, r)?),
+            Err(Error::from_code(header.err))
+        } else {
+            Ok(read(header, r)?)
         });
     }
 }

@@ -94,9 +94,10 @@ impl<'a> NewNode<'a> {
 
     fn final_mode(&self) -> Result<CreateMode, Error> {
         let Some(ttl) = self.ttl else {
-            return match self.mode.is_ttl() {
-                true => Err(Error::bad_argument("a node of this mode needs a TTL")),
-                false => Ok(self.mode),
+            return if self.mode.is_ttl() {
+                Err(Error::bad_argument("a node of this mode needs a TTL"))
+            } else {
+                Ok(self.mode)
             };
         };
         if !(1..=TTL_MAX_MS as u128).contains(&ttl.as_millis()) {

@@ -109,7 +109,8 @@ impl Client {
         if acl.entries().is_empty() {
             return Pending::rejected(Error::new(ErrorCode::InvalidAcl));
         }
-        let (acl, version) = (Some(acl.clone()), version.unwrap_or(-1));
+        let acl = Some(acl.clone());
+        let version = version.unwrap_or(-1);
         self.request_at(path, |path| Request::SetAcl { path, acl, version }, stat)
     }
 
@@ -136,7 +137,8 @@ impl Client {
     pub fn who_am_i(&self) -> Pending<Vec<Id>> {
         self.request(&Request::WhoAmI, None, |r| {
             let id = |r: &mut Reader<'_>| -> Result<Id, proto::jute::Error> {
-                let (scheme, id) = (r.string()?, r.string()?);
+                let scheme = r.string()?;
+                let id = r.string()?;
                 Ok(Id { scheme: scheme.map(boxed), id: id.map(boxed) })
             };
             Ok(r.vector(id)?.unwrap_or_default())

@@ -66,11 +66,13 @@ impl Watching<'_> {
         if let Err(error) = check_size(page_size) {
             return Pending::rejected(error);
         }
-        let (max_returned, watch) = (i32::try_from(page_size).unwrap_or(i32::MAX), self.watches());
+        let max_returned = i32::try_from(page_size).unwrap_or(i32::MAX);
+        let watch = self.watches();
         let request =
             |path| Request::GetChildrenPaginated(PageRequest { path, max_returned, cursor, watch });
         let read = |r: &mut Reader<'_>| {
-            let (children, stat) = (strings(r)?, Stat::decode(r)?);
+            let children = strings(r)?;
+            let stat = Stat::decode(r)?;
             Ok(ChildrenPage { children, stat, next: PageCursor::decode_next(r)? })
         };
         self.read(path, Watched::ChildrenPage, request, body(read))
@@ -113,7 +115,8 @@ impl Watching<'_> {
         if self.watches() {
             self.children_page(path, BEHIND_ALL, 1).await?;
         }
-        let (mut children, mut cursor) = (Vec::new(), PageCursor::default());
+        let mut children = Vec::new();
+        let mut cursor = PageCursor::default();
         loop {
             let page = self.client.children_page(path, cursor, page_size).await?;
             children.extend(page.children);

@@ -23,7 +23,8 @@ impl Barrier {
     /// # Errors
     /// When the server refuses the node, or the session ends.
     pub async fn set(&self) -> Result<(), Error> {
-        let (client, path) = (&self.client, self.path.as_str());
+        let client = &self.client;
+        let path = self.path.as_str();
         loop {
             let created = retry(client, || client.create(path, CreateMode::Persistent)).await;
             if created.tolerate(ErrorCode::NodeExists).tolerate(ErrorCode::NoNode)?.is_some() {
@@ -47,9 +48,11 @@ impl Barrier {
     /// # Errors
     /// When an ACL forbids reading, or the session ends.
     pub async fn wait(&self) -> Result<(), Error> {
-        let (client, path) = (&self.client, self.path.as_str());
+        let client = &self.client;
+        let path = self.path.as_str();
         node::sync(client, path).await?;
-        let (mut watcher, mut first) = (client.watcher(), None);
+        let mut watcher = client.watcher();
+        let mut first = None;
         loop {
             let found = retry(client, || client.watching(&watcher).get(path)).await;
             let Some((_, stat)) = found.tolerate(ErrorCode::NoNode)? else { return Ok(()) };

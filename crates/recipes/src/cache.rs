@@ -187,7 +187,8 @@ impl Loader {
     /// Descendants need no attention: each has its own watch.
     async fn on_missing(&mut self, path: String) -> Result<(), Error> {
         self.tree.remove(&path);
-        let (client, watching) = (&self.client, self.client.watching(&self.watcher));
+        let client = &self.client;
+        let watching = self.client.watching(&self.watcher);
         if path != self.root {
             // The parent may have listed a new node of this name while the old one was cached.
             self.stale.extend(node::parent(&path).map(str::to_owned));

@@ -51,7 +51,8 @@ impl Counter {
     }
 
     async fn update(&self, delta: i64, delivery: Delivery) -> Result<i64, Error> {
-        let (client, path) = (&self.client, self.path.as_str());
+        let client = &self.client;
+        let path = self.path.as_str();
         let mut conflicts = 0;
         loop {
             let Some((value, version)) = self.read().await? else {
@@ -60,7 +61,8 @@ impl Counter {
             };
             let overflow = || self.invalid(format!("adding {delta} to {value} overflows"));
             let value = value.checked_add(delta).ok_or_else(overflow)?;
-            let (data, version) = (&value.to_be_bytes(), Some(version));
+            let data = &value.to_be_bytes();
+            let version = Some(version);
             let written = match delivery {
                 Delivery::ExactlyOnce => {
                     exactly_once::apply(client, path, Op::Set { path, data, version }).await
@@ -79,7 +81,8 @@ impl Counter {
 
     /// Parents are persistent: the counter must never restart.
     async fn create(&self) -> Result<(), Error> {
-        let (client, path) = (&self.client, self.path.as_str());
+        let client = &self.client;
+        let path = self.path.as_str();
         let zero = 0_i64.to_be_bytes();
         let create = || retry(client, || client.create(path, &zero));
         if create().await.tolerate(ErrorCode::NodeExists).tolerate(ErrorCode::NoNode)?.is_none() {

@@ -119,9 +119,12 @@ pub(crate) async fn create_lock_parents(
         0 => perms & !CHILDREN,
         _ => perms | CHILDREN,
     });
-    let node = |dir: &str, mode: CreateMode| match dir.len() < lock.len() {
-        true => NewNode::from(mode),
-        false => NewNode::from(mode).acl(shared.clone()),
+    let node = |dir: &str, mode: CreateMode| {
+        if dir.len() < lock.len() {
+            NewNode::from(mode)
+        } else {
+            NewNode::from(mode).acl(shared.clone())
+        }
     };
     match create_missing(client, path, |dir| node(dir, mode), &mut Vec::new()).await {
         // A server at its memory limit still accepts containers.

@@ -119,7 +119,8 @@ impl Keeper {
     }
 
     async fn maintain_in_session(&self) -> Result<Infallible, Error> {
-        let (client, path) = (&self.client, self.path.as_str());
+        let client = &self.client;
+        let path = self.path.as_str();
         let node = NewNode::from(CreateMode::Ephemeral).data(&self.data);
         loop {
             let created = retry(client, || client.create(path, node.clone())).await;
@@ -149,7 +150,8 @@ impl Keeper {
 
     /// Leaves a node of another session alone.
     async fn delete(&self) -> Result<(), Error> {
-        let (client, path) = (&self.client, self.path.as_str());
+        let client = &self.client;
+        let path = self.path.as_str();
         let delete_if_owned = || async {
             node::sync(client, path).await?;
             let owner = client.exists(path).await?.map(|stat| SessionId(stat.ephemeral_owner));

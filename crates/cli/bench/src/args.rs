@@ -190,7 +190,7 @@ impl std::fmt::Display for Workload {
             Workload::Mixed { read_percent } => write!(f, "mixed:{read_percent}"),
             _ => NAMES
                 .iter()
-                .filter(|(_, it)| it == self)
+                .filter(|(_, workload)| workload == self)
                 .try_for_each(|(name, _)| f.write_str(name)),
         }
     }

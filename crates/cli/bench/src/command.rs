@@ -19,7 +19,10 @@ impl Command {
         let output = Output { name: "bench", is_json: self.target.json, is_quiet: false };
         let measure = |args| crate::main(&args).map_err(|error| Failure::new(error.to_string()));
         u8::from(
-            self.into_args(output).and_then(measure).inspect_err(|it| output.failure(it)).is_err(),
+            self.into_args(output)
+                .and_then(measure)
+                .inspect_err(|failure| output.failure(failure))
+                .is_err(),
         )
     }
 
@@ -40,8 +43,9 @@ impl Command {
             return Err(Failure::new(format!("cannot connect to {}: {cause}", port.servers))
                 .named("unreachable"));
         }
-        let timeout_ms =
-            target.session_timeout.map(|it| it.as_millis().try_into().unwrap_or(i32::MAX));
+        let timeout_ms = target
+            .session_timeout
+            .map(|timeout| timeout.as_millis().try_into().unwrap_or(i32::MAX));
         Ok(Args {
             servers: parse_servers(&port.servers)?.iter().map(ToString::to_string).collect(),
             logins: Logins { schemes: port.logins, identity },

@@ -57,7 +57,8 @@ impl Connection {
     /// Writes what the socket takes.
     pub fn flush(&mut self) -> io::Result<()> {
         let result = self.write_output();
-        self.blocked = result.as_ref().is_err_and(|it| it.kind() == io::ErrorKind::WouldBlock);
+        self.blocked =
+            result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock);
         if self.blocked { Ok(()) } else { result }
     }
 

@@ -120,7 +120,8 @@ impl<'a> Worker<'a> {
 
     /// Takes the next of its sessions.
     pub fn add(&mut self, (stream, timeout): (Stream, Duration)) -> io::Result<()> {
-        let (index, mut connection) = (self.connections.len(), Connection::new(stream)?);
+        let index = self.connections.len();
+        let mut connection = Connection::new(stream)?;
         self.poller.add(index, connection.stream())?;
         self.operations.script.open(index, &mut connection.outbox);
         self.operations.begun_ns.push(VecDeque::new());
@@ -159,7 +160,8 @@ impl<'a> Worker<'a> {
             rate.map(|rate| Schedule::new(self.now_ns(), rate * sessions as f64, senders));
         self.operations.phase = Phase::WarmUp;
         (0..senders).for_each(|index| self.refill(index, self.now_ns()));
-        let (mut events, mut drain_until_ns) = (Vec::new(), None);
+        let mut events = Vec::new();
+        let mut drain_until_ns = None;
         while self.open_count > 0 {
             let timeout = Timespec { tv_sec: 0, tv_nsec: self.send_due() as _ };
             self.poller.wait(&self.connections, &timeout, &mut events);
@@ -187,13 +189,15 @@ impl<'a> Worker<'a> {
         let now_ns = self.now_ns();
         let is_running = self.operations.phase != Phase::Drain;
         let Some(schedule) = self.schedule.as_mut().filter(|_| is_running) else { return TICK_NS };
-        let (sessions, next_ns) = (schedule.advance(now_ns), schedule.next_ns());
+        let sessions = schedule.advance(now_ns);
+        let next_ns = schedule.next_ns();
         sessions.for_each(|index| self.refill(index, now_ns));
         next_ns.saturating_sub(self.now_ns()).min(TICK_NS)
     }
 
     fn on_event(&mut self, event: &Ready) {
-        let (index, now_ns) = (event.index, self.now_ns());
+        let index = event.index;
+        let now_ns = self.now_ns();
         let Some(connection) = &mut self.connections[index] else { return };
         if event.is_readable {
             let on_frame = |frame: &[u8], out: &mut Outbox| {

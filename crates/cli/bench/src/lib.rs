@@ -48,7 +48,10 @@ const OPENING_MAX: usize = 40;
 
 /// Runs the benchmark of the command line and prints its results.
 fn main(args: &Args) -> Result<(), Error> {
-    let (mut json, mut errors, mut lost, mut printed) = (String::new(), 0, 0, Ok(()));
+    let mut json = String::new();
+    let mut errors = 0;
+    let mut lost = 0;
+    let mut printed = Ok(());
     let ended = run_each(args, &mut |report| {
         let value = if args.rate.len() > 1 {
             serde_json::json!(report).to_string()
@@ -83,7 +86,8 @@ fn run_each(args: &Args, on_report: &mut dyn FnMut(Report)) -> Result<(), Error>
     let args = &args.checked()?;
     let servers = args.endpoints()?;
     Usage::of_all(&args.pid)?;
-    let (mut nodes, start) = (Nodes::new(args, &servers[0]), Instant::now());
+    let mut nodes = Nodes::new(args, &servers[0]);
+    let start = Instant::now();
     let made = nodes.make();
     let empty = Report::new(args, nodes.layout.node_count(), start.elapsed().as_secs_f64());
     let mut workers = Vec::new();
@@ -115,7 +119,8 @@ fn connect<'a>(
     workers: &mut Vec<Worker<'a>>,
 ) -> Result<(), Error> {
     usage::raise_file_limit();
-    let (count, each) = (args.connections, args.connections.div_ceil(args.threads));
+    let count = args.connections;
+    let each = args.connections.div_ceil(args.threads);
     for first in (0..count).step_by(each) {
         workers.push(Worker::new(args, layout.script(first..count.min(first + each)))?);
     }
@@ -140,7 +145,8 @@ fn measure(
     Rate(rate): Rate,
     mut report: Report,
 ) -> Result<Report, Error> {
-    let (shared, threads) = (engine::Shared::default(), workers.len());
+    let shared = engine::Shared::default();
+    let threads = workers.len();
     let session_rate = rate.map(|rate| rate as f64 / args.connections as f64);
     thread::scope(|scope| {
         let handles: Vec<_> = workers

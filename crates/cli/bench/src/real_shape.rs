@@ -12,7 +12,8 @@ const NAME_FILL: &str = "replicated_merge_tree_part_block";
 const DATA_MAX_BYTES: usize = 640;
 /// Values are cut from this at different places.
 static TEXT: [u8; 2 * DATA_MAX_BYTES] = {
-    let (mut text, mut at) = ([0; 2 * DATA_MAX_BYTES], 0);
+    let mut text = [0; 2 * DATA_MAX_BYTES];
+    let mut at = 0;
     while at < text.len() {
         text[at] = b'!' + (at * at % 641 % 94) as u8;
         at += 1;

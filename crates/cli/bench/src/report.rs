@@ -140,8 +140,10 @@ impl Report {
         self.ops = counts.ops;
         self.ops_per_second = self.ops as f64 / self.seconds.max(f64::MIN_POSITIVE);
         self.latency = Latency::from(&counts.latency);
-        (self.events, self.unanswered) = (counts.events, counts.unanswered);
-        (self.errors, self.lost_connections) = (counts.errors, counts.lost);
+        self.events = counts.events;
+        self.unanswered = counts.unanswered;
+        self.errors = counts.errors;
+        self.lost_connections = counts.lost;
     }
 
     /// The result as JSON.

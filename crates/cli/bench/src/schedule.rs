@@ -26,7 +26,8 @@ impl Schedule {
 
     /// Returns the sessions for which an operation has become due.
     pub fn advance(&mut self, now_ns: u64) -> impl Iterator<Item = usize> + use<> {
-        let (first, sessions) = (self.due, self.next.len() as u64);
+        let first = self.due;
+        let sessions = self.next.len() as u64;
         self.due = ((now_ns - self.start_ns) as f64 / self.interval_ns) as u64 + 1;
         (first..self.due.min(first + sessions)).map(move |number| (number % sessions) as usize)
     }

@@ -107,7 +107,8 @@ impl Connection {
     /// Awaits `work`, and reports meanwhile when the connection is lost for long, and restored.
     pub async fn reporting_outages<T>(&self, work: impl Future<Output = T>) -> T {
         let mut work = pin!(work);
-        let (mut was_down, mut is_reported) = (false, false);
+        let mut was_down = false;
+        let mut is_reported = false;
         loop {
             tokio::select! {
                 result = &mut work => return result,
@@ -115,7 +116,8 @@ impl Connection {
             }
             let is_down = self.source.client().state() == State::Connecting;
             if is_down && was_down && !is_reported {
-                let (servers, cause) = (&self.port.servers, self.cause());
+                let servers = &self.port.servers;
+                let cause = self.cause();
                 self.output.note(&format!("no connection to {servers} ({cause}); still trying"));
                 is_reported = true;
             } else if !is_down && is_reported {

@@ -37,9 +37,10 @@ impl Output {
         if self.is_quiet {
             return;
         }
-        let line = match self.is_json {
-            true => format!("{json}\n"),
-            false => format!("oxkeeper {}: {}\n", self.name, escape_controls(message)),
+        let line = if self.is_json {
+            format!("{json}\n")
+        } else {
+            format!("oxkeeper {}: {}\n", self.name, escape_controls(message))
         };
         // A failure to write to standard error cannot be reported.
         let _ = io::stderr().write_all(line.as_bytes());

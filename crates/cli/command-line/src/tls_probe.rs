@@ -22,7 +22,8 @@ pub(crate) async fn speaks_tls(server: &Server) -> Option<bool> {
 
 fn probe(server: &Server) -> Option<bool> {
     let mut addresses = net::lookup(&server.host, server.port).ok()?;
-    let mut socket = addresses.find_map(|it| TcpStream::connect_timeout(&it, TIMEOUT).ok())?;
+    let mut socket =
+        addresses.find_map(|address| TcpStream::connect_timeout(&address, TIMEOUT).ok())?;
     socket.set_read_timeout(Some(TIMEOUT)).ok()?;
     let config =
         ClientConfig::builder_with_provider(Arc::new(crypto::aws_lc_rs::default_provider()))

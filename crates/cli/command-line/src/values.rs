@@ -33,7 +33,8 @@ pub fn size<T: TryFrom<u64>>(text: &str) -> Result<T, String> {
     let Some(config::Size::Bytes(bytes)) = config::parse_size(text) else {
         return Err("expected a size such as 512, 64k, 1.5m or 10Mi".to_owned());
     };
-    let fitting = Some(bytes).filter(|bytes| *bytes < u64::MAX).and_then(|it| it.try_into().ok());
+    let fitting =
+        Some(bytes).filter(|bytes| *bytes < u64::MAX).and_then(|bytes| bytes.try_into().ok());
     fitting.ok_or_else(|| "the size is too large".to_owned())
 }
 

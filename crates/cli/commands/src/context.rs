@@ -115,8 +115,9 @@ fn list(output: Output) -> Result<(), Failure> {
     }
     for (name, settings) in &all.contexts {
         let is_current = all.current.as_ref() == Some(name);
-        let (servers, admin, user) =
-            (settings.connect_string(), settings.admin.as_deref(), settings.user());
+        let servers = settings.connect_string();
+        let admin = settings.admin.as_deref();
+        let user = settings.user();
         let fields = [("servers", servers), ("admin", admin), ("user", user)];
         let fields =
             fields.into_iter().filter_map(|(key, value)| Some(format!(" {key}={}", value?)));

@@ -47,9 +47,10 @@ impl Args {
         };
         let registry = Registry::new(&connection.source, &self.base_path);
         registry.service_path(name)?;
-        let outcome = match self.watch {
-            true => until_terminated(follow(&connection, &registry, name, output)).await,
-            false => self.print_once(&connection, name, output).await,
+        let outcome = if self.watch {
+            until_terminated(follow(&connection, &registry, name, output)).await
+        } else {
+            self.print_once(&connection, name, output).await
         };
         connection.close().await;
         outcome
@@ -77,7 +78,8 @@ impl Args {
             names => names?,
         };
         names.sort_unstable();
-        let (registry, mut outcome) = (Registry::new(client, &self.base_path), Ok(()));
+        let registry = Registry::new(client, &self.base_path);
+        let mut outcome = Ok(());
         for name in names {
             let count = match registry.discover(&name).await {
                 Err(error) if error.code() == Some(ErrorCode::NoAuth) => {
@@ -110,7 +112,8 @@ async fn follow(
         let lines: BTreeSet<_> = instances.iter().map(|(endpoint, _)| endpoint).collect();
         let text: String = lines.into_iter().map(|line| format!("{line}\n")).collect();
         if output.is_json || printed.as_ref() != Some(&text) {
-            let all: Vec<_> = instances.iter().map(|(at, it)| instance_json(at, it)).collect();
+            let all: Vec<_> =
+                instances.iter().map(|(at, instance)| instance_json(at, instance)).collect();
             output.result(&text, &json!({ "instances": all }))?;
             printed = Some(text);
         }

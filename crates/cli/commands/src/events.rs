@@ -42,8 +42,9 @@ impl Args {
         ensemble.close().await;
         require_one(&answers)?;
         let mut events = events(&answers);
-        events.retain(|it| {
-            period.contains(&it.time) && (self.types.is_empty() || self.types.contains(&it.kind))
+        events.retain(|event| {
+            period.contains(&event.time)
+                && (self.types.is_empty() || self.types.contains(&event.kind))
         });
         let lines = Vec::from_iter(events.iter().map(event_line));
         let text = if lines.is_empty() { "No events.".to_owned() } else { lines.join("\n") };

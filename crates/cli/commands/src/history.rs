@@ -75,7 +75,8 @@ impl Printer for Versions {
             return;
         }
         let Change { zxid, kind, session, .. } = change;
-        let (time, details) = (change.time_text(), change.details());
+        let time = change.time_text();
+        let details = change.details();
         let _ = match kind.as_str() {
             "initial" => writeln!(out, "{zxid} {time} oldest retained{details}"),
             _ => writeln!(out, "{zxid} {time} {kind} session={session}{details}"),

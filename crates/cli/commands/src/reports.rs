@@ -89,9 +89,10 @@ impl Ensemble {
         let mut answers = self.ask_all(sources, question).await;
         // A named server that is down may be any of the members that seem to be missing.
         let mut unidentified = answers.iter().filter(|answer| answer.id.is_none()).count();
-        let (mut sources, mut ids) = (Vec::new(), Vec::new());
+        let mut sources = Vec::new();
+        let mut ids = Vec::new();
         for (member, address) in missing_members(&answers) {
-            let same = answers.iter_mut().find(|it| Some(&it.address) == address.as_ref());
+            let same = answers.iter_mut().find(|answer| Some(&answer.address) == address.as_ref());
             match (same, address) {
                 (Some(same), _) if same.id.is_none() => same.id = Some(member.id),
                 (None, Some(address)) => {
@@ -117,7 +118,8 @@ impl Ensemble {
     pub async fn close(&self) {
         let connected = self.connections.values().map(|connection| connection.source.client());
         let connected = connected.filter(|client| client.state() == client::State::Connected);
-        let closing: JoinSet<_> = connected.map(|it| async move { it.close().await }).collect();
+        let closing: JoinSet<_> =
+            connected.map(|client| async move { client.close().await }).collect();
         // A session that cannot be closed expires.
         let _ = timeout(CLEANUP_TIMEOUT, closing.join_all()).await;
     }
@@ -155,9 +157,9 @@ impl Ensemble {
             };
             // Without a quorum there is no session, and no load; but that is when the rest is needed.
             let has_no_session = || {
-                self.connections
-                    .get(&address)
-                    .is_some_and(|it| it.source.client().state() != client::State::Connected)
+                self.connections.get(&address).is_some_and(|connection| {
+                    connection.source.client().state() != client::State::Connected
+                })
             };
             if report.is_err()
                 && question.query.topic != Topic::Load
@@ -187,7 +189,9 @@ fn missing_members(answers: &[Answer]) -> Vec<(Member, Option<String>)> {
     };
     let reporter = report.members.iter().find(|member| member.id == report.server);
     let with_address = |member: &Member| {
-        let same_port = reporter.filter(|it| it.host != member.host).and_then(|it| it.client_port);
+        let same_port = reporter
+            .filter(|reporter| reporter.host != member.host)
+            .and_then(|reporter| reporter.client_port);
         let port = member.client_port.or(same_port);
         (member.clone(), port.map(|port| Server { host: member.host.clone(), port }.to_string()))
     };
@@ -197,7 +201,9 @@ fn missing_members(answers: &[Answer]) -> Vec<(Member, Option<String>)> {
 
 /// Fails unless a server has reported.
 pub(crate) fn require_one(answers: &[Answer]) -> Result<(), Failure> {
-    let reason = |it: &Answer| it.report.as_ref().err().map(|why| format!("{}: {why}", it.address));
+    let reason = |answer: &Answer| {
+        answer.report.as_ref().err().map(|why| format!("{}: {why}", answer.address))
+    };
     match answers.iter().map(reason).collect::<Option<Vec<_>>>() {
         Some(reasons) => Err(Failure::new(format!("no server reports. {}", reasons.join(". ")))),
         None => Ok(()),

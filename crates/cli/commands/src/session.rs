@@ -68,7 +68,8 @@ impl Args {
             Ok(sessions) => sessions,
         };
         let Action::Close { id, yes } = &self.action else {
-            let print = |(_, it): &(&Url, Session)| output.result(it.line(), &json!(it));
+            let print =
+                |(_, session): &(&Url, Session)| output.result(session.line(), &json!(session));
             return sessions.values().try_for_each(print).map(|()| 0);
         };
         let Some((server, session)) = sessions.get(id) else {
@@ -85,9 +86,10 @@ impl Args {
             target.name(),
             session.ephemerals
         );
-        match stdin().is_terminal() && !yes {
-            true => confirm(&plan).await?,
-            false => output.note(&plan),
+        if stdin().is_terminal() && !yes {
+            confirm(&plan).await?;
+        } else {
+            output.note(&plan);
         }
         let request =
             admin.request(Method::POST, server, "/sessions/close").query(&[("session", id)]);
@@ -116,7 +118,8 @@ async fn list<'a>(
             AdminClient::send(server, admin.request(Method::GET, server, "/sessions")).await?;
         Ok((server, admin_port::json(response).await?))
     };
-    let (mut sessions, mut errors) = (BTreeMap::new(), Vec::new());
+    let mut sessions = BTreeMap::new();
+    let mut errors = Vec::new();
     for answer in join_all(admin.urls().iter().map(ask)).await {
         let Ok((server, list)) = answer.map_err(|error| errors.push(error)) else { continue };
         for session in list.sessions {

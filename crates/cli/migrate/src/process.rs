@@ -77,7 +77,7 @@ impl Process {
         let started = stat(pid)?.get(19)?.clone();
         let process = Process { pid, kind, arguments, last_argument, started };
         let is_server = process.last_argument.is_some()
-            || process.open_files().iter().any(|it| is_server_jar(it));
+            || process.open_files().iter().any(|file| is_server_jar(file));
         is_server.then_some(process)
     }
 
@@ -113,8 +113,9 @@ impl Process {
 
     /// Whether loopback addresses mean the same to it as to this command.
     pub fn shares_network(&self) -> bool {
-        fs::read_link(self.file("ns/net"))
-            .map_or(true, |own| fs::read_link("/proc/self/ns/net").is_ok_and(|it| it == own))
+        fs::read_link(self.file("ns/net")).map_or(true, |own| {
+            fs::read_link("/proc/self/ns/net").is_ok_and(|namespace| namespace == own)
+        })
     }
 
     pub fn open_files(&self) -> Vec<PathBuf> {
@@ -171,7 +172,7 @@ impl Process {
             user: User { uid: id("Uid:")?, gid: id("Gid:")?, groups: ids("Groups:") },
             umask: field(&status, "Umask:")
                 .first()
-                .and_then(|it| RawMode::from_str_radix(it, 8).ok()),
+                .and_then(|mask| RawMode::from_str_radix(mask, 8).ok()),
             open_files_max: files.first().and_then(|limit| limit.parse().ok()),
             output: fs::read_link(self.file("fd/1")).ok().filter(|path| path.is_file()),
             pid_file: None,
@@ -184,14 +185,14 @@ impl Process {
         let unit = groups
             .lines()
             .filter_map(|line| line.rsplit('/').next())
-            .find(|it| it.ends_with(".service"));
+            .find(|unit| unit.ends_with(".service"));
         let (_, parent) = self.parent()?;
         let variables = words(&fs::read(self.file("environ")).unwrap_or_default());
         let is_main_process =
-            variables.iter().any(|it| *it == *format!("SYSTEMD_EXEC_PID={}", self.pid));
+            variables.iter().any(|variable| *variable == *format!("SYSTEMD_EXEC_PID={}", self.pid));
         // A daemon that a script has started is systemd's child too, in the unit of cron or sshd.
         let is_own = |unit: &&str| {
-            is_main_process || ["zoo", "zk", "kafka"].iter().any(|it| unit.contains(it))
+            is_main_process || ["zoo", "zk", "kafka"].iter().any(|word| unit.contains(word))
         };
         let other = SUPERVISORS.iter().find(|name| parent == **name).map(|name| (*name).to_owned());
         let container = (self.pid == 1).then(|| "a container engine".to_owned());
@@ -211,7 +212,10 @@ pub(crate) fn is_server_jar(path: &Path) -> bool {
 }
 
 fn argument_files(arguments: &[OsString]) -> impl Iterator<Item = &str> {
-    arguments.iter().filter_map(|it| it.to_str()).filter(|it| it.starts_with('@'))
+    arguments
+        .iter()
+        .filter_map(|argument| argument.to_str())
+        .filter(|argument| argument.starts_with('@'))
 }
 
 /// Whether nothing, or a file such as `zoo.cfg`, stands where the class belongs.

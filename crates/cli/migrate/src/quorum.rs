@@ -21,27 +21,29 @@ pub(crate) struct Others {
 }
 
 pub(crate) async fn ask_others(site: &Site, config: &Config) -> Result<Others, Failure> {
-    let (list, me) = (&config.ensemble.membership, config.ensemble.my_id);
+    let list = &config.ensemble.membership;
+    let me = config.ensemble.my_id;
     let others: Vec<&Member> = list.voters().filter(|voter| Some(voter.id) != me).collect();
     if !config.is_distributed() || others.is_empty() {
         let summary = "it is the only server, so its clients wait until it serves again".to_owned();
         return Ok(Others { has_quorum: true, summary });
     }
     let mut servers: Vec<Server> =
-        others.iter().flat_map(|it| client_addresses(it, config)).collect();
+        others.iter().flat_map(|voter| client_addresses(voter, config)).collect();
     if !site.target.is_default() && site.target.has_servers() {
         servers.extend(parse_servers(site.target.name())?);
     }
-    let serving: BTreeSet<_> = join_all(servers.iter().map(|it| serving_id(site, config, it)))
-        .await
-        .into_iter()
-        .flatten()
-        .collect();
+    let serving: BTreeSet<_> =
+        join_all(servers.iter().map(|server| serving_id(site, config, server)))
+            .await
+            .into_iter()
+            .flatten()
+            .collect();
     let is_up = |id: ServerId| Some(id) != me && serving.contains(&(id.0 & 0xff));
     let rules =
         Configuration::new(list.clone()).map_err(|error| Failure::invalid(error.to_string()))?;
     let down: Vec<_> =
-        others.iter().filter(|it| !is_up(it.id)).map(|it| it.id.to_string()).collect();
+        others.iter().filter(|voter| !is_up(voter.id)).map(|voter| voter.id.to_string()).collect();
     let mut summary =
         format!("{} of the {} other voters are serving", others.len() - down.len(), others.len());
     if !down.is_empty() {
@@ -73,7 +75,9 @@ fn client_addresses(member: &Member, config: &Config) -> Vec<Server> {
 
 /// The low byte of the id of a voter that serves there. Java tells it only in its session ids.
 async fn serving_id(site: &Site, config: &Config, server: &Server) -> Option<i64> {
-    for is_secure in [false, true].into_iter().filter(|it| !it || config.listeners.secure.is_some())
+    for is_secure in [false, true]
+        .into_iter()
+        .filter(|is_secure| !is_secure || config.listeners.secure.is_some())
     {
         let port = site.port(server, is_secure, config).ok()?;
         let Ok(state) = port.ask_state(server).await else { continue };

@@ -36,17 +36,19 @@ impl Commands {
     pub fn start(&self, kind: Kind) -> Option<&str> {
         if kind == Kind::Java { &self.start_java } else { &self.start_oxkeeper }
             .as_deref()
-            .filter(|it| !it.is_empty())
+            .filter(|line| !line.is_empty())
     }
 
     pub fn stop(&self, kind: Kind) -> Option<&str> {
         if kind == Kind::Java { &self.stop_java } else { &self.stop_oxkeeper }
             .as_deref()
-            .filter(|it| !it.is_empty())
+            .filter(|line| !line.is_empty())
     }
 
     pub fn are_complete(&self) -> bool {
-        [Kind::Java, Kind::Oxkeeper].iter().all(|it| self.start(*it).and(self.stop(*it)).is_some())
+        [Kind::Java, Kind::Oxkeeper]
+            .iter()
+            .all(|kind| self.start(*kind).and(self.stop(*kind)).is_some())
     }
 
     pub fn or(self, earlier: Commands) -> Self {
@@ -90,7 +92,7 @@ impl Record {
                 return Err(io::Error::other(text));
             }
             let record = serde_json::from_reader(io::BufReader::new(file)).ok();
-            record.filter(|it: &Record| it.version == VERSION).ok_or_else(|| {
+            record.filter(|record: &Record| record.version == VERSION).ok_or_else(|| {
                 io::Error::other(
                     "it is damaged or of a later release; remove it, and pass --start-java",
                 )

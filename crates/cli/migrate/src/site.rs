@@ -78,13 +78,14 @@ impl Site {
             })?,
             (None, []) => last.clone().map(|(file, _)| file).ok_or_else(|| Failure::new("no ZooKeeper server runs on this host; start it, or name its zoo.cfg"))?,
             (None, several) => {
-                let name = |it: &Process| it.config().map_or(format!("process {}", it.pid), |path| path.display().to_string());
+                let name = |process: &Process| process.config().map_or(format!("process {}", process.pid), |path| path.display().to_string());
                 let names = several.iter().map(name).collect::<Vec<_>>().join(", ");
                 return Err(Failure::new(format!("several servers run on this host; name one of {names}")));
             }
         };
-        let has_file = |it: &&Process| {
-            it.config()
+        let has_file = |process: &&Process| {
+            process
+                .config()
                 .is_some_and(|own| same_file::is_same_file(own, &config_file).unwrap_or(false))
         };
         let process = running.iter().find(has_file);
@@ -117,8 +118,8 @@ impl Site {
         let Some(file) = last_site_file() else { return };
         // Without it, a run after an interruption asks for the configuration.
         let _ = file.parent().map(fs::create_dir_all);
-        let _ =
-            serde_json::to_vec(&(&self.config_file, &self.data_dir)).map(|it| fs::write(file, it));
+        let _ = serde_json::to_vec(&(&self.config_file, &self.data_dir))
+            .map(|bytes| fs::write(file, bytes));
     }
 
     /// Whether a swap or rollback has begun and not ended.
@@ -138,12 +139,12 @@ impl Site {
 
     /// The server of this kind that uses the data directory, whatever its configuration file.
     pub fn running(&self, kind: Kind) -> Option<Process> {
-        let is_it = |it: &Process| {
-            it.config().is_some_and(|config| {
-                data_dir_of(&config, Some(it)).as_ref() == Some(&self.data_dir)
+        let is_it = |process: &Process| {
+            process.config().is_some_and(|config| {
+                data_dir_of(&config, Some(process)).as_ref() == Some(&self.data_dir)
             })
         };
-        Process::all().into_iter().find(|it| it.kind == kind && is_it(it))
+        Process::all().into_iter().find(|process| process.kind == kind && is_it(process))
     }
 
     /// How the process was started, and where its pid and its output go.

@@ -171,7 +171,8 @@ impl Document {
 /// # Errors
 /// What is wrong with it.
 pub fn parse_entry(fields: &Map<String, Value>) -> Result<(Tenant, Limits), String> {
-    let (mut tenants, mut limits) = (Vec::new(), Limits::default());
+    let mut tenants = Vec::new();
+    let mut limits = Limits::default();
     for (name, value) in fields {
         let text = value.as_str().unwrap_or_default();
         let invalid = |why: String| format!("invalid \"{name}\": {why}");
@@ -180,7 +181,7 @@ pub fn parse_entry(fields: &Map<String, Value>) -> Result<(Tenant, Limits), Stri
             "identity" => tenants.push(Tenant::identity(text).map_err(invalid)?),
             "address" => tenants.push(Tenant::address(text).map_err(invalid)?),
             _ => {
-                let resource = Resource::ALL.into_iter().find(|it| it.name() == name);
+                let resource = Resource::ALL.into_iter().find(|resource| resource.name() == name);
                 let resource = resource.ok_or_else(|| {
                     format!("unknown field {:?}", name.chars().take(40).collect::<String>())
                 })?;

@@ -106,7 +106,7 @@ impl Query {
                 "search" if value.len() > SEARCH_MAX_BYTES => {
                     return Err(format!("search must have at most {SEARCH_MAX_BYTES} bytes"));
                 }
-                "search" => query.search = Some(value.to_owned()).filter(|it| !it.is_empty()),
+                "search" => query.search = Some(value.to_owned()).filter(|text| !text.is_empty()),
                 "report" => {
                     query.topic = match value {
                         "load" => Topic::Load,

@@ -21,9 +21,10 @@ impl Tenant {
     /// Parses a path. A trailing slash is ignored.
     pub fn path(text: &str) -> Result<Self, String> {
         let path = text.strip_suffix('/').filter(|path| !path.is_empty()).unwrap_or(text);
-        match proto::path::is_valid(path) {
-            true => Ok(Tenant::Path(path.to_owned())),
-            false => Err("expected the absolute path of a znode, such as /app".to_owned()),
+        if proto::path::is_valid(path) {
+            Ok(Tenant::Path(path.to_owned()))
+        } else {
+            Err("expected the absolute path of a znode, such as /app".to_owned())
         }
     }
 
@@ -39,7 +40,7 @@ impl Tenant {
         };
         let expected =
             "expected user:NAME, digest:USER, sasl:NAME, x509:SUBJECT, or a name without a scheme";
-        let identity = identity.filter(|it| !it.is_empty() && !it.ends_with(':'));
+        let identity = identity.filter(|text| !text.is_empty() && !text.ends_with(':'));
         identity.map(Tenant::Identity).ok_or_else(|| expected.to_owned())
     }
 
@@ -78,9 +79,12 @@ impl Tenant {
 impl fmt::Display for Tenant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ", self.kind())?;
-        self.name().chars().try_for_each(|symbol| match symbol.is_control() {
-            true => write!(f, "{}", symbol.escape_default()),
-            false => write!(f, "{symbol}"),
+        self.name().chars().try_for_each(|symbol| {
+            if symbol.is_control() {
+                write!(f, "{}", symbol.escape_default())
+            } else {
+                write!(f, "{symbol}")
+            }
         })
     }
 }

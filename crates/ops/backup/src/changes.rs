@@ -89,7 +89,9 @@ impl StoredChanges<'_> {
                 if header.time_ms >= since_ms {
                     resolve(&decode(&*source, header, txn)?, &WithoutTree, &mut changes);
                 }
-                for change in changes.iter().filter(|it| after.precedes(it) && self.wants(it)) {
+                for change in
+                    changes.iter().filter(|change| after.precedes(change) && self.wants(change))
+                {
                     put(change, None)?;
                 }
                 Ok(ControlFlow::Continue(()))

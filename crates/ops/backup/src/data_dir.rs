@@ -125,7 +125,8 @@ fn write_snapshot(
     let mut writer =
         SnapshotWriter::create(vfs.clone(), dir, start, options, &sessions, &plan.acls)?;
     let mut progress = observer.progress(Unit::NodesWritten, Some(plan.nodes as u64));
-    let (mut cursor, mut is_done) = (SnapshotCursor::default(), false);
+    let mut cursor = SnapshotCursor::default();
+    let mut is_done = false;
     while !is_done {
         let mut result = Ok(());
         is_done = state.tree.walk_snapshot(&mut cursor, STEP_NODES, &mut |node| {

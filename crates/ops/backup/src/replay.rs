@@ -89,7 +89,8 @@ fn replay_to(
     observer: &dyn Observer,
 ) -> Result<State> {
     let scope = scope.filter(|_| !source.needs_digests());
-    let candidates: Vec<Zxid> = span.snapshots.iter().copied().filter(|it| *it <= at).collect();
+    let candidates: Vec<Zxid> =
+        span.snapshots.iter().copied().filter(|snapshot| *snapshot <= at).collect();
     let mut first_error = None;
     for (index, snapshot) in candidates.iter().enumerate().rev() {
         let mut state = match State::load(source, *snapshot, scope, observer) {
@@ -242,8 +243,11 @@ impl State {
 
     pub fn apply(&mut self, source: &dyn Source, record: TxnRecord) {
         let TxnRecord { header, mut txn, digest, .. } = record;
-        let (before, has_differed) = (self.zxid, self.tree.digest_differs());
-        (self.zxid, self.time_ms, self.txns) = (header.zxid, Some(header.time_ms), self.txns + 1);
+        let before = self.zxid;
+        let has_differed = self.tree.digest_differs();
+        self.zxid = header.zxid;
+        self.time_ms = Some(header.time_ms);
+        self.txns += 1;
         match &mut txn {
             Txn::CreateSession { timeout_ms } => {
                 self.sessions.insert(header.client_id, *timeout_ms);
@@ -262,7 +266,8 @@ impl State {
         }
         let is_compared = digest.is_some() && self.tree.current_digest().is_some();
         if is_compared && !self.tree.digest_differs() {
-            (self.unverified_epoch_change, self.gap) = (None, None);
+            self.unverified_epoch_change = None;
+            self.gap = None;
             return;
         }
         if before.epoch() != header.zxid.epoch() {
@@ -271,8 +276,8 @@ impl State {
                 Some(_) => self.tree.digest_differs() && !has_differed,
                 None => source.may_lack_epochs(before, header.zxid),
             };
-            (self.unverified_epoch_change, self.gap) =
-                (change, self.gap.or(change.filter(|_| is_missing)));
+            self.unverified_epoch_change = change;
+            self.gap = self.gap.or(change.filter(|_| is_missing));
         }
         if !fits && header.zxid > self.fuzzy_until {
             self.gap = self.gap.or(self.unverified_epoch_change);

@@ -36,7 +36,9 @@ pub fn write(path: &Path, evidence: &Evidence, report: &Report, events: &str) ->
         let mut list = String::new();
         for file in &data.files {
             let time = Timestamp::from_second(file.modified_s).unwrap_or_default();
-            let (mode, owner, len) = (file.mode, file.owner, file.len);
+            let mode = file.mode;
+            let owner = file.owner;
+            let len = file.len;
             let _ = writeln!(list, "{mode:o} {owner} {len:>12} {time} {}", file.path.display());
         }
         bundle.add(&format!("files/{at}.txt"), &list)?;

@@ -97,7 +97,8 @@ impl Problem {
     /// Replaces the command with one that removes the fault, if one is known.
     pub(crate) fn cure(mut self, cure: Option<String>) -> Self {
         if let Some(cure) = cure {
-            (self.0.next, self.0.cures) = (cure, true);
+            self.0.next = cure;
+            self.0.cures = true;
         }
         self
     }

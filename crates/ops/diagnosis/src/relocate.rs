@@ -53,7 +53,7 @@ pub fn apply(path: &Path, key: &str, to: &Path, from: Option<&Path>) -> io::Resu
     // With one directory for both keys, snapshots and logs stay together.
     let moved = config.directories.iter().filter(|other| other.path == directory.path);
     let value = to.to_string_lossy().into_owned();
-    let changes: Vec<Change> = moved.map(|it| (it.key.to_owned(), Some(value.clone()))).collect();
+    let changes: Vec<Change> = moved.map(|dir| (dir.key.to_owned(), Some(value.clone()))).collect();
     let backup = edit::apply(path, &changes)?;
     let old = DataDirs::new(from).snap_dir();
     if is_copied && old.exists() {
@@ -69,7 +69,8 @@ fn copy_files(from: &Path, to: &Path, with_data: bool) -> io::Result<()> {
         copy(&*vfs, &from.join("myid"), &to.join("myid"))?;
     }
     for name in ["initialize", "oxkeeper.state", "version-2"] {
-        let (source, target) = (from.join(name), to.join(name));
+        let source = from.join(name);
+        let target = to.join(name);
         if with_data && source.exists() {
             // Under another name until it is complete.
             let staged = to.join(format!("{name}.incomplete-{}", timestamp()));

@@ -9,9 +9,10 @@ use crate::evidence::{ConfigFile, Installation, Server, User};
 /// `text` as one word of a POSIX shell.
 pub(crate) fn quote(text: &str) -> Cow<'_, str> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-+=:,./@%".contains(c);
-    match !text.is_empty() && text.chars().all(is_plain) {
-        true => text.into(),
-        false => format!("'{}'", text.replace('\'', r"'\''")).into(),
+    if !text.is_empty() && text.chars().all(is_plain) {
+        text.into()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''")).into()
     }
 }
 
@@ -24,10 +25,7 @@ pub(crate) fn path(path: &Path) -> String {
 /// Runs `command` on `host`, which may be this machine.
 pub(crate) fn on(host: &str, command: &str) -> String {
     let is_here = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-    match is_here {
-        true => command.to_owned(),
-        false => format!("ssh -- {} {}", quote(host), quote(command)),
-    }
+    if is_here { command.to_owned() } else { format!("ssh -- {} {}", quote(host), quote(command)) }
 }
 
 /// Tests a TCP port. Many hosts have no `nc`.
@@ -65,9 +63,10 @@ pub(crate) fn move_into(file: &Path, to: &Path) -> String {
 impl Installation {
     /// Runs this program; `words` are quoted already.
     pub(crate) fn oxkeeper(&self, words: &str) -> String {
-        match self.is_on_path {
-            true => format!("oxkeeper {words}"),
-            false => format!("{} {words}", path(&self.program)),
+        if self.is_on_path {
+            format!("oxkeeper {words}")
+        } else {
+            format!("{} {words}", path(&self.program))
         }
     }
 
@@ -78,19 +77,21 @@ impl Installation {
 
     /// One simple command, with `sudo` where that is needed and installed.
     pub(crate) fn as_root(&self, command: &str) -> String {
-        match self.user.is_root() || !self.has_sudo {
-            true => command.to_owned(),
-            false => format!("sudo {command}"),
+        if self.user.is_root() || !self.has_sudo {
+            command.to_owned()
+        } else {
+            format!("sudo {command}")
         }
     }
 
     /// Runs `oxkeeper doctor` with options that change the configuration.
     pub(crate) fn edit(&self, config: &ConfigFile, options: &str, needs_root: bool) -> String {
         let words = format!("doctor {options} {}", path(&config.path));
-        match config.is_writable && !needs_root {
-            true => self.oxkeeper(&words),
+        if config.is_writable && !needs_root {
+            self.oxkeeper(&words)
+        } else {
             // sudo has a PATH of its own.
-            false => self.as_root(&format!("{} {words}", path(&self.program))),
+            self.as_root(&format!("{} {words}", path(&self.program)))
         }
     }
 

@@ -114,7 +114,7 @@ impl From<admin_port::Error> for Failure {
     fn from(error: admin_port::Error) -> Self {
         use admin_port::Error;
         let is_lower_case =
-            |code: &&str| code.bytes().all(|it| it.is_ascii_lowercase() || it == b'_');
+            |code: &&str| code.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
         let name = match &error {
             Error::Usage(_) => "bad_request",
             Error::Io { .. } | Error::Ended { .. } => "unreachable",

@@ -35,12 +35,13 @@ pub async fn replace(
         if limits != Limits::default() {
             document.tenants.insert(tenant.clone(), limits);
         }
-        match document.tenants.len() <= TENANTS_MAX {
-            true => Ok(limits),
-            false => Err(Failure::new(format!(
+        if document.tenants.len() <= TENANTS_MAX {
+            Ok(limits)
+        } else {
+            Err(Failure::new(format!(
                 "at most {TENANTS_MAX} tenants can have limits; remove one, or limit a common \
                  parent or network instead"
-            ))),
+            )))
         }
     };
     update(client, change).await

@@ -1,6 +1,6 @@
 //! The paths of znodes and of local directories, with guards against slips that cost data.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::{Component, Path};
 
 const URL_SCHEMES: [&str; 11] =
     ["s3", "s3a", "gs", "gcs", "oss", "hdfs", "http", "https", "ftp", "sftp", "file"];

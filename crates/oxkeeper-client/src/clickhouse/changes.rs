@@ -140,7 +140,8 @@ impl<'a> Change<'a> {
                 Operation::CheckNotExists { path: chroot.checked(path)?, version: any(version) }
             }
             Change::CheckStat { path, stat } => {
-                let (path, stat) = (chroot.checked(path)?, Box::new(*stat));
+                let path = chroot.checked(path)?;
+                let stat = Box::new(*stat);
                 Operation::CheckStat { path, version: -1, stat }
             }
         }))

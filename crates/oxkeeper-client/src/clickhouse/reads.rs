@@ -74,7 +74,8 @@ impl ListOptions {
 
     fn operation(self, path: Cow<'_, str>, watch: bool) -> Operation<'_> {
         let ListOptions { filter, with_stat, with_data, is_recursive, limit, shuffle } = self;
-        let (op, limit) = (self.op(), limit.unwrap_or(0));
+        let op = self.op();
+        let limit = limit.unwrap_or(0);
         let list = ListRequest {
             op,
             path,
@@ -177,7 +178,9 @@ impl ClickHouse<'_> {
                 _ => Err(unknown(header)),
             })?;
             let results = results.into_iter().zip(&paths);
-            Ok(results.map(|(it, path)| it.map_err(|error| with_path(error, Some(path)))).collect())
+            Ok(results
+                .map(|(result, path)| result.map_err(|error| with_path(error, Some(path))))
+                .collect())
         })
     }
 }
@@ -190,7 +193,8 @@ impl<'a> Read<'a> {
     }
 
     fn part(&self, chroot: &Chroot) -> Result<SubRequest<'a>, Error> {
-        let (path, watch) = (chroot.checked(self.path())?, false);
+        let path = chroot.checked(self.path())?;
+        let watch = false;
         Ok(match self {
             Read::Get(_) => SubRequest::GetData { path: Some(path), watch },
             Read::Exists(_) => {
@@ -202,7 +206,8 @@ impl<'a> Read<'a> {
 }
 
 fn listing(op: OpCode, r: &mut Reader<'_>) -> Result<Listing, Error> {
-    let (names, stat) = (strings(r)?, Stat::decode(r)?);
+    let names = strings(r)?;
+    let stat = Stat::decode(r)?;
     let (mut stats, mut data) = Default::default();
     if op != OpCode::FilteredList {
         stats = r.vector(Stat::decode)?.unwrap_or_default().into_iter();

@@ -47,12 +47,11 @@ impl<T> Machine<T> {
             return Err(ProtocolError);
         }
         if header.err != 0 {
-            let why = match sasl.client.uses_password() {
-                true => "SASL authentication failed: the server rejected the user name or password",
-                false => {
-                    "SASL authentication failed: the server rejected the Kerberos ticket; see its \
+            let why = if sasl.client.uses_password() {
+                "SASL authentication failed: the server rejected the user name or password"
+            } else {
+                "SASL authentication failed: the server rejected the Kerberos ticket; see its \
                      log"
-                }
             };
             return self.refuse(why);
         }

@@ -49,7 +49,8 @@ fn serve(flags: &[String], args: &[String]) -> Result<(), Box<dyn Error>> {
     let commands = port(CONTROLLER_PORT)?.ok_or_else(|| missing(CONTROLLER_PORT))?;
     let configured = config.listeners.plain.as_ref().map(|address| address.port);
     let clients = port(CLIENT_PORT)?.or(configured).ok_or_else(|| missing(CLIENT_PORT))?;
-    let (commands, clients) = (listen(commands)?, listen(clients)?);
+    let commands = listen(commands)?;
+    let clients = listen(clients)?;
     let log = logging::init()?;
     log.configure(&config);
     preflight::check(&config)?;

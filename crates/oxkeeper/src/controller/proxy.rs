@@ -43,7 +43,8 @@ impl Relay {
 impl Proxy {
     /// Starts accepting clients.
     pub(super) fn open(listener: TcpListener, server: SocketAddr) -> io::Result<Arc<Self>> {
-        let (faults, relays) = (Faults::default(), Mutex::default());
+        let faults = Faults::default();
+        let relays = Mutex::default();
         let proxy = Arc::new(Proxy { faults, server: Mutex::new(server), relays });
         let own = proxy.clone();
         thread::Builder::new().name("proxy".to_owned()).spawn(move || {

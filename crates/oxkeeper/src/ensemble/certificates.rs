@@ -23,18 +23,20 @@ impl Certificates {
 
     /// The command's errors are shown.
     pub fn create_or_renew(&self) -> io::Result<()> {
-        let (verb, options): (_, &[&str]) = match self.0.exists() {
-            true => ("renew", &["--yes", "localhost", "client"]),
-            false => ("init", &["--hosts=localhost"]),
+        let (verb, options): (_, &[&str]) = if self.0.exists() {
+            ("renew", &["--yes", "localhost", "client"])
+        } else {
+            ("init", &["--hosts=localhost"])
         };
         let mut command = Command::new(std::env::current_exe()?);
         command.args(["tls", verb]).arg(&self.0).args(options);
-        match command.stdin(Stdio::null()).stdout(Stdio::null()).status()?.success() {
-            true => Ok(()),
-            false => Err(io::Error::other(format!(
+        if command.stdin(Stdio::null()).stdout(Stdio::null()).status()?.success() {
+            Ok(())
+        } else {
+            Err(io::Error::other(format!(
                 "`oxkeeper tls {verb}` has failed; remove {} to get new certificates",
                 self.0.display()
-            ))),
+            )))
         }
     }
 }

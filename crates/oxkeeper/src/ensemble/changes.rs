@@ -76,8 +76,9 @@ fn run(members: &[Member], args: &[&str]) -> io::Result<()> {
     if let Some(dir) = tls_dir(members) {
         command.arg("--tls-dir").arg(dir);
     }
-    match command.stdin(Stdio::null()).stdout(Stdio::null()).status()?.success() {
-        true => Ok(()),
-        false => Err(io::Error::other(format!("`oxkeeper {}` has failed", args.join(" ")))),
+    if command.stdin(Stdio::null()).stdout(Stdio::null()).status()?.success() {
+        Ok(())
+    } else {
+        Err(io::Error::other(format!("`oxkeeper {}` has failed", args.join(" "))))
     }
 }

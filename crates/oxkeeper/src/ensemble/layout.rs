@@ -72,7 +72,8 @@ impl<'a> Layout<'a> {
         if self.options.tls {
             self.certificates().create_or_renew()?;
         }
-        let (mut list, has_new_ports) = (self.server_list()?, self.has_changed("ports"));
+        let mut list = self.server_list()?;
+        let has_new_ports = self.has_changed("ports");
         if list.is_empty() {
             let Ensemble { servers, observers, .. } = *self.options;
             for id in 1..=servers + observers {
@@ -216,7 +217,9 @@ impl<'a> Layout<'a> {
         }
         let newest = lists.into_iter().max_by_key(|(list, modified)| (list.version, *modified));
         let members = newest.into_iter().flat_map(|(list, _)| list.members.into_values());
-        Ok(members.filter_map(|it| Some((it.id.0.try_into().ok()?, it.to_string()))).collect())
+        Ok(members
+            .filter_map(|member| Some((member.id.0.try_into().ok()?, member.to_string())))
+            .collect())
     }
 
     /// A copy of the directory must not use the files of the original.
@@ -242,7 +245,8 @@ impl<'a> Layout<'a> {
     }
 
     fn prepare(&self, id: u16, list: &ServerList, has_new_ports: bool) -> io::Result<Prepared> {
-        let (file, data) = (ConfigFile::read(self.config(id))?, self.data_dir(id));
+        let file = ConfigFile::read(self.config(id))?;
+        let data = self.data_dir(id);
         fs::create_dir_all(&data).map_err(at(&data))?;
         if !data.join("myid").exists() {
             fs::write(data.join("myid"), format!("{id}\n")).map_err(at(&data))?;
@@ -255,7 +259,7 @@ impl<'a> Layout<'a> {
         changes.retain(|(key, _)| file.value(key).is_none());
         let is_listed = file
             .server_list()?
-            .is_some_and(|own| own.members.keys().any(|it| it.0 == i64::from(id)));
+            .is_some_and(|own| own.members.keys().any(|listed| listed.0 == i64::from(id)));
         if has_new_ports || !is_listed {
             let mut lines = vec![set("clientPortAddress", "127.0.0.1")];
             lines.extend(list[&id].rsplit(':').next().map(|port| set("clientPort", port)));
@@ -269,7 +273,7 @@ impl<'a> Layout<'a> {
             };
             let old = file.settings.iter().map(|entry| &entry.key).filter(|key| is_replaced(key));
             changes.extend(
-                old.filter(|key| lines.iter().all(|it| it.0 != **key))
+                old.filter(|key| lines.iter().all(|line| line.0 != **key))
                     .map(|key| (key.clone(), None)),
             );
             changes.extend(lines);
@@ -305,7 +309,8 @@ impl<'a> Layout<'a> {
             *port = listener.local_addr()?.port();
             reserved.push(listener);
         }
-        let (is_secure, is_https) = (config.listeners.plain.is_none(), config.admin.force_https);
+        let is_secure = config.listeners.plain.is_none();
+        let is_https = config.admin.force_https;
         Ok(Prepared { id, client_port, admin_port, is_secure, is_https, _reserved: reserved })
     }
 }

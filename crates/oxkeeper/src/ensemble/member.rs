@@ -117,7 +117,8 @@ impl Member {
 
     /// Queries the server with `srvr`.
     pub(super) fn status(&mut self) -> Status {
-        let (id, port) = (self.id, self.port);
+        let id = self.id;
+        let port = self.port;
         let with_role =
             |role: &str| Status { id, port, role: role.to_owned(), zxid: String::new() };
         if !self.is_running() {

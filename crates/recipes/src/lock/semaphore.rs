@@ -97,7 +97,8 @@ impl Semaphore {
         permit: &ProtectedNode,
         deadline: Option<Instant>,
     ) -> Result<Wait, Error> {
-        let (client, dir) = (&self.config.client, self.permits_path());
+        let client = &self.config.client;
+        let dir = self.permits_path();
         loop {
             let mut watcher = client.watcher();
             let names = node::watch_children(client, &watcher, &dir).await?;

@@ -63,7 +63,8 @@ async fn semaphore_contenders(
     path: &str,
     max_bytes: usize,
 ) -> Result<Vec<Contender>, Error> {
-    let (permits, queue) = (join(path, SEMAPHORE_PERMITS), join(path, SEMAPHORE_QUEUE));
+    let permits = join(path, SEMAPHORE_PERMITS);
+    let queue = join(path, SEMAPHORE_QUEUE);
     let names = node::children(client, &permits).await?;
     let mut all = read_queue(client, &permits, &names, max_bytes).await?;
     all.retain(|permit| permit.kind == LockKind::Permit);

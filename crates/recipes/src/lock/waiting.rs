@@ -72,7 +72,8 @@ impl LockConfig {
     pub(super) async fn enqueue(&self, dir: &str, kind: LockKind) -> Result<ProtectedNode, Error> {
         let node =
             NewNode::from(CreateMode::EphemeralSequential).data(&self.data).acl(self.acl.clone());
-        let (prefix, mode) = (self.compat.unique_prefix(kind), self.compat.parent_mode());
+        let prefix = self.compat.unique_prefix(kind);
+        let mode = self.compat.parent_mode();
         let path = join(dir, &prefix);
         let parents = || create_lock_parents(&self.client, &self.path, &path, mode, &self.acl);
         Ok(ProtectedNode::create(&self.client, dir, &prefix, node, parents).await?)
@@ -101,14 +102,16 @@ pub(super) async fn wait_for_turn(
         let Some(own) = queue.iter().position(|entry| entry.name == node.name()) else {
             return Ok(Wait::Evicted);
         };
-        let Some(predecessor) = queue[..own].iter().rfind(|it| it.conflicts_with(&queue[own]))
+        let Some(predecessor) =
+            queue[..own].iter().rfind(|other| other.conflicts_with(&queue[own]))
         else {
             return Ok(Wait::Ready);
         };
         if has_passed(deadline) {
             return Ok(Wait::TimedOut);
         }
-        let (path, mut watcher) = (join(dir, predecessor.name), client.watcher());
+        let path = join(dir, predecessor.name);
+        let mut watcher = client.watcher();
         // Unlike `exists`, `get` leaves no watch on a node that is already gone.
         let found = retry(client, || client.watching(&watcher).get(&path)).await;
         if found.tolerate(ErrorCode::NoNode)?.is_some() {

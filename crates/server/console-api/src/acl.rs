@@ -50,7 +50,8 @@ pub(crate) async fn set(caller: Caller, Query(query): Query<Parameters>, body: B
 
 /// All nodes are listed first, because the new ACL may not let the caller list them.
 async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: AclList) -> Result {
-    let (top, version) = (&*query.path, request.version);
+    let top = &*query.path;
+    let version = request.version;
     caller.client.sync(top).await?;
     let mut stat = caller.client.acl(top).await?.1;
     require_admin(&caller, top)?;
@@ -58,11 +59,12 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
         return Err(client::Error::new(ErrorCode::BadVersion).at(top).into());
     }
     let mut memory = caller.memory.empty();
-    let below = match query.recursive && stat.num_children > 0 {
-        true => descendants(&caller, top, &mut memory).await?,
-        false => Vec::new(),
+    let below = if query.recursive && stat.num_children > 0 {
+        descendants(&caller, top, &mut memory).await?
+    } else {
+        Vec::new()
     };
-    let longest = below.iter().map(String::as_str).max_by_key(|it| it.len()).unwrap_or(top);
+    let longest = below.iter().map(String::as_str).max_by_key(|path| path.len()).unwrap_or(top);
     caller.check_size(longest, None, &request.acl)?;
     let mut nodes = 1 + below.len();
     if !query.dry_run {
@@ -82,7 +84,8 @@ async fn set_below(
     acl: &AclList,
     window: usize,
 ) -> Result<usize> {
-    let (mut changed, mut failure) = (1, None);
+    let mut changed = 1;
+    let mut failure = None;
     for some in paths.chunks(window) {
         let sent: Vec<_> = some.iter().map(|path| caller.client.set_acl(path, acl, None)).collect();
         for reply in sent {
@@ -108,7 +111,8 @@ async fn set_below(
 async fn descendants(caller: &Caller, top: &str, memory: &mut Reservation) -> Result<Vec<String>> {
     let client = &caller.client;
     check_count(top, client.all_children_number(top).await?.unsigned_abs() as usize)?;
-    let (mut paths, mut pages) = (Vec::new(), vec![(top.to_owned(), PageCursor::default())]);
+    let mut paths = Vec::new();
+    let mut pages = vec![(top.to_owned(), PageCursor::default())];
     while let Some((parent, cursor)) = pages.pop() {
         let page = match client.children_page(&parent, cursor, WINDOW).await {
             Err(error) if error.code() == ErrorCode::NoNode => continue,
@@ -138,9 +142,10 @@ async fn descendants(caller: &Caller, top: &str, memory: &mut Reservation) -> Re
 }
 
 fn require_admin(caller: &Caller, path: &str) -> Result<()> {
-    match caller.access.would_allow(path, path, perms::ADMIN) {
-        true => Ok(()),
-        false => Err(Error::lacks_permission(path, "changing its ACL needs ADMIN")),
+    if caller.access.would_allow(path, path, perms::ADMIN) {
+        Ok(())
+    } else {
+        Err(Error::lacks_permission(path, "changing its ACL needs ADMIN"))
     }
 }
 

@@ -71,7 +71,8 @@ struct Listing<'a> {
 }
 
 pub(crate) async fn list(caller: Caller, Query(query): Query<Parameters>) -> Result {
-    let (client, path) = (&caller.client, &*query.path);
+    let client = &caller.client;
+    let path = &*query.path;
     let limit = limit(query.limit, 200, 1000)?;
     if query.filter.len() > FILTER_MAX_BYTES {
         return Err(Error::bad_request(format!(
@@ -130,16 +131,17 @@ impl Listing<'_> {
     }
 
     async fn by_age(&self, first: PageCursor) -> Result<Page> {
-        let (mut size, replies) = match self.filter.is_empty() {
-            true => (self.limit, 1),
-            false => (SCAN_PAGE, FILTER_REPLIES_MAX),
-        };
-        let (mut names, mut next) = (Vec::new(), Some(first));
-        let (began, mut memory) = (Instant::now(), self.caller.memory.empty());
+        let (mut size, replies) =
+            if self.filter.is_empty() { (self.limit, 1) } else { (SCAN_PAGE, FILTER_REPLIES_MAX) };
+        let mut names = Vec::new();
+        let mut next = Some(first);
+        let began = Instant::now();
+        let mut memory = self.caller.memory.empty();
         for _ in 0..replies {
             let Some(cursor) = next else { break };
             let page = self.caller.client.children_page(self.path, cursor, size).await?;
-            let found: Vec<_> = (0..).zip(page.children).filter(|it| self.matches(&it.1)).collect();
+            let found: Vec<_> =
+                (0..).zip(page.children).filter(|child| self.matches(&child.1)).collect();
             // Only the end of a reply has a cursor, so one with too many matches is read again.
             if let Some((at, _)) = found.get(self.limit as usize - names.len())
                 && *at < size
@@ -159,15 +161,18 @@ impl Listing<'_> {
 
     /// Reads all names, but keeps only those of the page.
     async fn sorted(&self, order: Order, after: &str) -> Result<Page> {
-        let (is_natural, limit) = (order == Order::Natural, self.limit as usize);
+        let is_natural = order == Order::Natural;
+        let limit = self.limit as usize;
         let compare = if is_natural { subtree::path::natural_order } else { <str as Ord>::cmp };
         let (size, replies) = match (is_natural, after) {
             (false, _) => (SORTED_GROWN_MAX, 1),
             (true, "") => (SCAN_PAGE, NATURAL_REPLIES_MAX),
             (true, _) => (SCAN_PAGE, 2 * NATURAL_REPLIES_MAX),
         };
-        let (mut names, mut next) = (Vec::<String>::new(), Some(PageCursor::default()));
-        let (mut has_more, mut memory) = (false, self.caller.memory.empty());
+        let mut names = Vec::<String>::new();
+        let mut next = Some(PageCursor::default());
+        let mut has_more = false;
+        let mut memory = self.caller.memory.empty();
         for _ in 0..replies {
             let Some(cursor) = next else { break };
             memory.resize(names_bytes(&names))?;

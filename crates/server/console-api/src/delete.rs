@@ -66,7 +66,8 @@ async fn delete_by_pages(
         Err(error) if error.code() == ErrorCode::NotEmpty => {}
         result => return Ok(result.map(|()| deletion.deleted += 1)?),
     }
-    let (mut parents, mut conflicts) = (vec![top.to_owned()], 0);
+    let mut parents = vec![top.to_owned()];
+    let mut conflicts = 0;
     let mut parents_memory = caller.memory.empty();
     while let Some(parent) = parents.last() {
         let (leaves, inner, _memory) = first_children(caller, parent).await?;
@@ -105,7 +106,8 @@ async fn first_children(
     let memory = caller.memory.reserve(requests_bytes(parent, &names))?;
     let paths = names.iter().map(|name| subtree::path::join(parent, name));
     let stats: Vec<_> = paths.map(|path| (client.exists(&path), path)).collect();
-    let (mut leaves, mut inner) = (Vec::new(), Vec::new());
+    let mut leaves = Vec::new();
+    let mut inner = Vec::new();
     for (stat, path) in stats {
         match stat.await? {
             Some(stat) if stat.num_children > 0 => inner.push(path),

@@ -39,7 +39,8 @@ pub(crate) async fn get(
 ) -> Result {
     let mut latest = api.diagnosis.0.clone().lock_owned().await;
     let is_serving = access.is_serving();
-    let is_current = |it: &&Kept| it.was_serving == is_serving && it.completed.elapsed() < AGE_MAX;
+    let is_current =
+        |kept: &&Kept| kept.was_serving == is_serving && kept.completed.elapsed() < AGE_MAX;
     if let Some(kept) = latest.as_ref().filter(is_current) {
         return Ok(json_response(&kept.report));
     }
@@ -53,15 +54,15 @@ pub(crate) async fn get(
 }
 
 fn diagnose(access: &Access) -> Result<Report> {
-    let (config, members) = (access.config(), access.member_ports());
+    let config = access.config();
+    let members = access.member_ports();
     let file = match &config.source {
         Source::File(file) => Some(file),
         Source::Arguments | Source::Embedded => None,
     };
-    let servers = members
-        .iter()
-        .filter(|it| it.tls.is_none())
-        .filter_map(|it| Some(Target::Server { host: it.host.clone(), port: it.port? }));
+    let servers = members.iter().filter(|member| member.tls.is_none()).filter_map(|member| {
+        Some(Target::Server { host: member.host.clone(), port: member.port? })
+    });
     let request = Request {
         targets: servers.collect(),
         admin_port: access.admin_port(),
@@ -77,12 +78,12 @@ fn diagnose(access: &Access) -> Result<Report> {
     for finding in own.into_iter().flat_map(|own| own.problems) {
         // This server's own configuration has the right ports.
         if finding.check == "no-quorum" {
-            report.findings.retain(|it| it.check != finding.check);
+            report.findings.retain(|other| other.check != finding.check);
         }
         if !report
             .findings
             .iter()
-            .any(|it| (it.check, &it.place) == (finding.check, &finding.place))
+            .any(|other| (other.check, &other.place) == (finding.check, &finding.place))
         {
             report.findings.push(finding);
         }

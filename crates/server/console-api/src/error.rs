@@ -68,9 +68,10 @@ pub(crate) fn is_outcome_unknown(error: &client::Error) -> bool {
 }
 
 fn abridged(text: String) -> String {
-    match text.len() > TEXT_MAX_BYTES {
-        true => format!("{}...", &text[..text.floor_char_boundary(TEXT_MAX_BYTES)]),
-        false => text,
+    if text.len() > TEXT_MAX_BYTES {
+        format!("{}...", &text[..text.floor_char_boundary(TEXT_MAX_BYTES)])
+    } else {
+        text
     }
 }
 

@@ -56,7 +56,8 @@ impl Export {
         for at in 0..traversal.levels().len() {
             traversal.reader.caller.client.exists(&traversal.levels()[at].parent).await?;
         }
-        let (mut lines, mut memory) = (Vec::new(), traversal.reader.caller.memory.empty());
+        let mut lines = Vec::new();
+        let mut memory = traversal.reader.caller.memory.empty();
         while lines.len() < bytes
             && let Some((record, _, _copies)) = traversal.next().await?
         {
@@ -125,7 +126,8 @@ impl Reader for Lines {
         if std::mem::replace(&mut listing.is_read, true) {
             return Ok(None);
         }
-        let (mut names, mut next) = (Vec::new(), Some(PageCursor::default()));
+        let mut names = Vec::new();
+        let mut next = Some(PageCursor::default());
         while let Some(cursor) = next {
             let page = match self.caller.client.children_page(parent, cursor, PAGE).await {
                 Err(error) if error.code() == ErrorCode::NoNode => break,

@@ -11,7 +11,8 @@ use crate::request::{Caller, parse_body};
 
 pub(crate) async fn list(caller: Caller) -> Result {
     let (document, _) = store::read(&caller.client).await?;
-    let limits: Vec<_> = document.tenants.iter().map(|(tenant, it)| it.to_json(tenant)).collect();
+    let limits: Vec<_> =
+        document.tenants.iter().map(|(tenant, limits)| limits.to_json(tenant)).collect();
     let ignored: Vec<_> = document.ignored.iter().map(ToString::to_string).collect();
     Ok(json_response(&json!({ "limits": limits, "ignored": ignored })))
 }

@@ -45,7 +45,7 @@ impl Recipe {
         };
         let none = SessionId(0).to_string();
         let members = members.as_array().into_iter().flatten();
-        members.filter_map(|it| it["session"].as_str()).any(|session| session != none)
+        members.filter_map(|member| member["session"].as_str()).any(|session| session != none)
     }
 }
 
@@ -80,10 +80,14 @@ async fn lock(caller: &Caller, path: &str, names: &[String]) -> Result<Option<Va
         return Ok(None);
     }
     // What `contenders` would read.
-    let (client, mut memory) = (&caller.client, caller.memory.empty());
-    let (mut size, mut fits) = (0, true);
-    let parts =
-        [PERMITS, WAITERS].iter().filter(|_| has_permits).map(|it| subtree::path::join(path, it));
+    let client = &caller.client;
+    let mut memory = caller.memory.empty();
+    let mut size = 0;
+    let mut fits = true;
+    let parts = [PERMITS, WAITERS]
+        .iter()
+        .filter(|_| has_permits)
+        .map(|name| subtree::path::join(path, name));
     for queue in parts.chain([path.to_owned()]).collect::<Vec<_>>() {
         let page = client.children_page(&queue, PageCursor::default(), CONTENDERS_MAX + 1).await;
         let Some(page) = if_readable(page)? else { continue };
@@ -93,12 +97,13 @@ async fn lock(caller: &Caller, path: &str, names: &[String]) -> Result<Option<Va
     }
     // The last character that is shown may begin just before the end.
     let read_bytes = IDENTITY_MAX_BYTES + char::MAX.len_utf8();
-    let queue = match fits {
-        true => match recipes::contenders_abridged(client, path, read_bytes).await {
+    let queue = if fits {
+        match recipes::contenders_abridged(client, path, read_bytes).await {
             Err(error) if error.code() == Some(ErrorCode::NoAuth) => None,
             queue => Some(queue?),
-        },
-        false => None,
+        }
+    } else {
+        None
     };
     let kind = match &queue {
         Some(queue) => queue.first().map(|first| first.kind),

@@ -59,7 +59,9 @@ pub(crate) async fn admit(account: &Account, bytes: usize) -> Result<Reservation
 /// The most that parsing this JSON allocates, which can be ninety times its length.
 pub(crate) fn parsed_bytes(json: &[u8]) -> usize {
     // A string with escapes is copied twice.
-    let (mut bytes, mut is_in_string, mut is_escaped) = (2 * json.len(), false, false);
+    let mut bytes = 2 * json.len();
+    let mut is_in_string = false;
+    let mut is_escaped = false;
     for byte in json {
         match byte {
             _ if is_escaped => is_escaped = false,

@@ -56,7 +56,8 @@ struct Set {
 }
 
 pub(crate) async fn get(caller: Caller, Query(PathQuery { path }): Query<PathQuery>) -> Result {
-    let (content, acl) = (caller.client.get(&path), caller.client.acl(&path));
+    let content = caller.client.get(&path);
+    let acl = caller.client.acl(&path);
     let (acl, stat) = acl.await?;
     let mut memory = caller.memory.reserve(2 * history::acl_bytes(&acl))?;
     let (data, stat) = match content.await {
@@ -69,7 +70,8 @@ pub(crate) async fn get(caller: Caller, Query(PathQuery { path }): Query<PathQue
     };
     let mut node = json!({ "path": &*path, "readable": data.is_some(), "stat": stat_json(&stat) });
     // The macro would copy them.
-    (node["data"], node["acl"]) = (data.unwrap_or_default(), subtree::acl_json(acl.entries()));
+    node["data"] = data.unwrap_or_default();
+    node["acl"] = subtree::acl_json(acl.entries());
     let mut line = Vec::new();
     append_line(&mut line, &node, &mut caller.memory.empty())?;
     Ok(([(CONTENT_TYPE, "application/json")], line).into_response())

@@ -46,10 +46,13 @@ struct Search<'a> {
 
 pub(crate) async fn find(caller: Caller, Query(query): Query<Parameters>) -> Result {
     let _slot = caller.api.jobs.searches.acquire(&caller.access).await;
-    let (top, cursor, walks) = (&*query.path, query.cursor.as_deref(), query.walk.unwrap_or(true));
+    let top = &*query.path;
+    let cursor = query.cursor.as_deref();
+    let walks = query.walk.unwrap_or(true);
     let among_parents = decode_cursor::<Cursor>(cursor);
     let step = Step::new(&caller, top, cursor.filter(|_| among_parents.is_err()), false)?;
-    let (locks, services) = (Vec::new(), Vec::new());
+    let locks = Vec::new();
+    let services = Vec::new();
     let mut search = Search { caller: &caller, top, step, parents: 0, locks, services };
     let next = match among_parents {
         Ok(after) => search.visit_parents(after).await?,
@@ -79,7 +82,7 @@ impl Search<'_> {
             stat(client, self.top).await?;
         }
         let _memory = memory.reserve(PARENTS_BYTES)?;
-        let after = after.map(|it| (Zxid(it.czxid), it.path));
+        let after = after.map(|cursor| (Zxid(cursor.czxid), cursor.path));
         let (mut parents, has_more) =
             access.ephemeral_parents(self.top, after.as_ref(), PARENTS_BYTES).await;
         self.step.restart_clock();

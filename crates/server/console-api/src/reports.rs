@@ -32,7 +32,8 @@ impl Reports<'_> {
     /// One answer for each member.
     pub(crate) async fn gather(&self) -> Result<Vec<Answer>> {
         let slot = self.api.jobs.load_reports.acquire(self.access).await;
-        let (access, query) = (self.access.clone(), self.query.clone());
+        let access = self.access.clone();
+        let query = self.query.clone();
         let (own, members) = on_thread(move || {
             let _slot = slot;
             Ok((access.load_report(&query)?, access.member_ports()))
@@ -49,9 +50,12 @@ impl Reports<'_> {
             None => Err("its client port is not in the server list".to_owned()),
             Some(_) => self.ask_other(member, &address).await,
         };
-        let report = report.and_then(|report| match report.server == member.id {
-            true => Ok(report),
-            false => Err(format!("server {} answers at this address", report.server)),
+        let report = report.and_then(|report| {
+            if report.server == member.id {
+                Ok(report)
+            } else {
+                Err(format!("server {} answers at this address", report.server))
+            }
         });
         Answer { id: Some(member.id), address, report }
     }

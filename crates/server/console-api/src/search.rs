@@ -29,7 +29,8 @@ pub(crate) struct Parameters {
 
 pub(crate) async fn search(caller: Caller, Query(query): Query<Parameters>) -> Result {
     let limit = limit(query.limit, 100, 1000)? as usize;
-    let (name, data) = (query.name.to_ascii_lowercase(), query.data.to_ascii_lowercase());
+    let name = query.name.to_ascii_lowercase();
+    let data = query.data.to_ascii_lowercase();
     if !(1..=TEXT_MAX_BYTES).contains(&name.len().max(data.len())) {
         return Err(Error::bad_request(format!(
             "give name or data, of 1 to {TEXT_MAX_BYTES} bytes"
@@ -42,7 +43,8 @@ pub(crate) async fn search(caller: Caller, Query(query): Query<Parameters>) -> R
         && let Some(node) = step.next().await?
     {
         let own_name = node.path.rsplit('/').next().unwrap_or_default();
-        let excerpt = node.data.as_ref().and_then(Data::bytes).and_then(|it| excerpt(it, &data));
+        let excerpt =
+            node.data.as_ref().and_then(Data::bytes).and_then(|bytes| excerpt(bytes, &data));
         let is_in_name = !name.is_empty() && own_name.to_ascii_lowercase().contains(&name);
         if is_in_name || excerpt.is_some() {
             let place = if is_in_name { "name" } else { "data" };

@@ -82,19 +82,21 @@ impl Sessions {
         open: impl FnOnce() -> Result<Client, client::Error>,
     ) -> Result<Client, client::Error> {
         let mut pool = lock(&self.0);
-        let is_same =
-            |it: &Entry| it.caller.is_same_caller(access) && it.member.as_deref() == member;
+        let is_same = |entry: &Entry| {
+            entry.caller.is_same_caller(access) && entry.member.as_deref() == member
+        };
         let kept = pool.entries.iter().position(is_same).map(|at| pool.entries.remove(at).client);
         // A new client connects at once, while an old one would wait before its next attempt.
-        let is_usable = |it: &Client| match it.state() {
-            State::Connecting => member.is_some() || it.trouble().is_none(),
+        let is_usable = |client: &Client| match client.state() {
+            State::Connecting => member.is_some() || client.trouble().is_none(),
             state => state.is_connected(),
         };
         let client = kept.filter(is_usable).map_or_else(open, Ok)?;
         if pool.entries.len() == SESSIONS_MAX {
             pool.entries.remove(0);
         }
-        let (caller, member) = (access.clone(), member.map(str::to_owned));
+        let caller = access.clone();
+        let member = member.map(str::to_owned);
         pool.entries.push(Entry { caller, member, client: client.clone(), used: Instant::now() });
         if !std::mem::replace(&mut pool.is_swept, true) {
             tokio::spawn(sweep(Arc::downgrade(&self.0)));

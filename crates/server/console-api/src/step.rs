@@ -87,7 +87,8 @@ impl<'a> Step<'a> {
         let traversal = match decode_cursor::<Vec<Place>>(cursor)? {
             None => Traversal::new(pages, top),
             Some(places) => {
-                let (mut levels, mut parent) = (Vec::new(), top.to_owned());
+                let mut levels = Vec::new();
+                let mut parent = top.to_owned();
                 for place in places {
                     let below = subtree::path::join(&parent, place.after.as_deref().unwrap_or(""));
                     let listing = pages.listing(&parent, &place)?;
@@ -150,8 +151,8 @@ impl Pages<'_> {
     fn place(&self, level: &Level<Self>, depth: usize) -> Place {
         let Listing { page, created, listed_upto, .. } = level.listing;
         let path = level.last.as_ref().map(|name| subtree::path::join(&level.parent, name));
-        let read = self.last_read.get(&depth).filter(|it| Some(&it.0) == path.as_ref());
-        let created = read.filter(|it| it.1 <= listed_upto).map(|it| it.1.0).or(created);
+        let read = self.last_read.get(&depth).filter(|read| Some(&read.0) == path.as_ref());
+        let created = read.filter(|read| read.1 <= listed_upto).map(|read| read.1.0).or(created);
         let page = (page.czxid.0, page.offset);
         let page = created.map_or(page, |czxid| page.max((czxid, 0)));
         Place { page, after: level.last.clone(), created }
@@ -179,9 +180,10 @@ impl Reader for Pages<'_> {
     type Error = Error;
 
     fn request(&self, path: &str) -> Self::Request {
-        match self.with_data {
-            true => (Read::Data(self.caller.client.get(path)), None),
-            false => (Read::Stat(self.caller.client.exists(path)), None),
+        if self.with_data {
+            (Read::Data(self.caller.client.get(path)), None)
+        } else {
+            (Read::Stat(self.caller.client.exists(path)), None)
         }
     }
 
@@ -200,7 +202,7 @@ impl Reader for Pages<'_> {
     ) -> Result<Option<Received<Self>>> {
         let missing = || client::Error::new(ErrorCode::NoNode).at(path);
         let reply = match read {
-            Read::Stat(stat) => stat.await.and_then(|it| Ok((None, it.ok_or_else(missing)?))),
+            Read::Stat(stat) => stat.await.and_then(|stat| Ok((None, stat.ok_or_else(missing)?))),
             Read::Data(node) => node.await.map(|(data, stat)| (Some(data), stat)),
         };
         let (data, children) = match reply {
@@ -230,11 +232,13 @@ impl Reader for Pages<'_> {
             page => page?,
         };
         listing.names_memory.resize(names_bytes(&page.children))?;
-        (listing.page, listing.next, listing.listed_upto) = (cursor, page.next, page.stat.pzxid);
+        listing.page = cursor;
+        listing.next = page.next;
+        listing.listed_upto = page.stat.pzxid;
         let mut last = listing.visited.take();
         if let Some((name, czxid)) = last.as_ref().zip(listing.created.take()) {
             let now = self.caller.client.exists(&subtree::path::join(parent, name)).await;
-            last.take_if(|_| now.is_ok_and(|now| now.is_some_and(|it| it.czxid.0 != czxid)));
+            last.take_if(|_| now.is_ok_and(|now| now.is_some_and(|stat| stat.czxid.0 != czxid)));
         }
         let visited = page.children.iter().position(|name| Some(name) == last.as_ref());
         Ok(Some(page.children.split_off(visited.map_or(0, |at| at + 1))))

@@ -100,13 +100,16 @@ pub(crate) async fn import(
     body: Bytes,
 ) -> Result {
     to_completion(async move {
-        let check = move || check(&caller, &query.path, &body).map(|it| (caller, query, body, it));
+        let check = move || {
+            check(&caller, &query.path, &body).map(|checked| (caller, query, body, checked))
+        };
         let (caller, query, body, checked) = on_thread(check).await?;
         // Parsing them again takes less memory than keeping them.
         let records = LineReader::new(&*body).filter_map(|line| Record::parse(&line.ok()?));
-        let imported = match query.dry_run {
-            true => predict(&caller, &query, records).await?,
-            false => write(&caller, &query, &checked.root_acl, records).await?,
+        let imported = if query.dry_run {
+            predict(&caller, &query, records).await?
+        } else {
+            write(&caller, &query, &checked.root_acl, records).await?
         };
         if let Some(text) = imported.shortfall() {
             let Imported { created, overwritten, warnings, .. } = imported;
@@ -115,7 +118,8 @@ pub(crate) async fn import(
         }
         let mut answer = imported.to_json();
         answer["warnings"] = imported.warnings.into();
-        (answer["nodes"], answer["dry_run"]) = (checked.nodes.into(), query.dry_run.into());
+        answer["nodes"] = checked.nodes.into();
+        answer["dry_run"] = query.dry_run.into();
         Ok(json_response(&answer))
     })
     .await
@@ -125,7 +129,9 @@ pub(crate) async fn import(
 fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
     let line_bytes = line_max_bytes(body);
     let mut memory = caller.memory.reserve(line_bytes)?;
-    let (mut import, mut parsed_max, mut root_acl) = (ImportMemory::default(), 0, None);
+    let mut import = ImportMemory::default();
+    let mut parsed_max = 0;
+    let mut root_acl = None;
     for (number, line) in (1..).zip(LineReader::new(body)) {
         let invalid = |why: &str| Error::bad_request(format!("line {number}: {why}"));
         let line = line.map_err(|error| invalid(&error.to_string()))?;
@@ -196,10 +202,11 @@ async fn predict(
     query: &ImportQuery,
     records: impl Iterator<Item = Record>,
 ) -> Result<Imported> {
-    let (mut counts, mut records) = (Imported::default(), records.peekable());
+    let mut counts = Imported::default();
+    let mut records = records.peekable();
     while records.peek().is_some() {
         let batch: Vec<_> =
-            records.by_ref().take(WINDOW).map(|it| Record { data: None, ..it }).collect();
+            records.by_ref().take(WINDOW).map(|record| Record { data: None, ..record }).collect();
         yield_now().await;
         counts.predict(&caller.client, &query.path, query.overwrite, batch).await?;
     }

@@ -30,7 +30,8 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
     // The deletion may have been made through another server a moment ago.
     caller.client.sync("/").await?;
     on_thread(move || {
-        let (caller, _slot) = (caller, slot);
+        let caller = caller;
+        let _slot = slot;
         let (history, snap_dir) = caller.access.history()?;
         let undelete = Undelete {
             path: &query.path,

@@ -91,7 +91,7 @@ async fn ask(api: &Api, access: &Access, member: &MemberPort) -> ServerRefusals 
             }
             None => return Err("its client port is not in the server list".to_owned()),
             Some(_) => {
-                api.sessions.remote(access, member, &address).map_err(|it| it.to_string())?
+                api.sessions.remote(access, member, &address).map_err(|error| error.to_string())?
             }
         };
         report::status(&client).await.map_err(|failure| failure.message)
@@ -103,7 +103,8 @@ async fn ask(api: &Api, access: &Access, member: &MemberPort) -> ServerRefusals 
 
 fn respond(stored: &Stored) -> Result {
     let mut value = json!(stored.summary());
-    (value["users"], value["roles"]) = (json!(stored.users()), json!(stored.roles()));
+    value["users"] = json!(stored.users());
+    value["roles"] = json!(stored.roles());
     Ok(json_response(&value))
 }
 

@@ -349,16 +349,19 @@ impl Command {
     /// The failure that shows the syntax.
     fn usage_error(&self) -> Failure {
         let syntax = format!("{} {}", self.name, self.syntax);
-        Failure::new(match self.lists_options {
-            true => format!("{syntax}\n{}", self.options()),
-            false => syntax,
+        Failure::new(if self.lists_options {
+            format!("{syntax}\n{}", self.options())
+        } else {
+            syntax
         })
     }
 
     /// What `--help` behind the name shows.
     pub fn usage(&self) -> String {
         let purpose = self.help.map(|help| format!("{help}\n")).unwrap_or_default();
-        let (name, syntax, options) = (self.name, self.syntax, self.option_table(|_| true));
+        let name = self.name;
+        let syntax = self.syntax;
+        let options = self.option_table(|_| true);
         format!("{name} {syntax}\n{purpose}{options}Example: {}", example(name))
     }
 

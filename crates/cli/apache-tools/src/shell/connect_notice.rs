@@ -18,7 +18,8 @@ pub(crate) struct ConnectNotice {
 
 impl ConnectNotice {
     pub fn new(client: &Client, port: &ClientPort) -> Self {
-        let (client, port) = (client.clone(), port.clone());
+        let client = client.clone();
+        let port = port.clone();
         ConnectNotice { client, port, due: Some(Instant::now() + DELAY) }
     }
 

@@ -91,10 +91,7 @@ impl Console {
 
     /// Prints a warning to standard error in the selected format.
     pub fn warning(self, text: &str) {
-        match self.is_json {
-            true => self.stderr(json!({ "warning": text })),
-            false => self.stderr(text),
-        }
+        if self.is_json { self.stderr(json!({ "warning": text })) } else { self.stderr(text) }
     }
 
     pub fn failure(self, failure: &Failure) {

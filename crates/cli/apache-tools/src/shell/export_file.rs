@@ -19,8 +19,8 @@ impl ExportFile {
         // `/dev/stdout` can lead to a regular file that the caller holds open.
         let is_stream = ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"]
             .iter()
-            .any(|it| path.starts_with(it));
-        if is_stream || existing.as_ref().is_some_and(|it| !it.is_file()) {
+            .any(|prefix| path.starts_with(prefix));
+        if is_stream || existing.as_ref().is_some_and(|metadata| !metadata.is_file()) {
             return Ok(ExportFile { file: BufWriter::new(File::create(path)?), rename: None });
         }
         let mut builder = tempfile::Builder::new();

@@ -192,7 +192,7 @@ impl<'a> Shell<'a> {
         }
         // The Java shell reports neither a lost session nor lost output in its exit code.
         let is_strict = self.startup.fails_fast
-            || catalog::find(name).is_some_and(|it| it.help.is_some() && name != "help");
+            || catalog::find(name).is_some_and(|command| command.help.is_some() && name != "help");
         if !self.client.state().is_alive() {
             if is_strict {
                 return Err(Failure::new("Not connected"));

@@ -108,7 +108,9 @@ impl Startup {
 
 /// The shared options, and the other words. The shell has a `--json` of its own.
 fn take_shared_options(words: Vec<String>) -> (Vec<String>, Vec<String>) {
-    let (mut shared, mut others, mut rest) = (Vec::new(), Vec::new(), &words[..]);
+    let mut shared = Vec::new();
+    let mut others = Vec::new();
+    let mut rest = &words[..];
     while let Some(word) = rest.first() {
         let (to, len) = match (word.as_str(), TargetArgs::option_len(rest)) {
             ("--", _) => (&mut others, rest.len()),

@@ -50,8 +50,9 @@ impl<'a> Console<'a> {
     /// The exit code of a tool that has returned `code`: an error if its output was lost.
     pub fn exit_code(&mut self, code: u8) -> u8 {
         self.flush();
-        let lost = self.output_error.as_ref().filter(|it| it.kind() != ErrorKind::BrokenPipe);
-        let Some(text) = lost.map(|it| format!("cannot write to standard output: {it}")) else {
+        let lost = self.output_error.as_ref().filter(|error| error.kind() != ErrorKind::BrokenPipe);
+        let Some(text) = lost.map(|error| format!("cannot write to standard output: {error}"))
+        else {
             return code;
         };
         self.error(text);
@@ -71,10 +72,10 @@ impl<'a> Console<'a> {
         while let Ok([byte, ..]) = self.input.fill_buf() {
             let byte = *byte;
             self.input.consume(1);
-            match byte.is_ascii_whitespace() {
-                true if word.is_empty() => {}
-                true => break,
-                false => word.push(byte),
+            if !byte.is_ascii_whitespace() {
+                word.push(byte);
+            } else if !word.is_empty() {
+                break;
             }
         }
         (!word.is_empty()).then(|| String::from_utf8_lossy(&word).into_owned())

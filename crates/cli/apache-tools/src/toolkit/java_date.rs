@@ -30,7 +30,8 @@ impl DateFormatter {
         fmt::from_fn(move |f| {
             let Local { year, month, day, hour, minute, second, .. } = time;
             let half = if hour < 12 { "AM" } else { "PM" };
-            let (year, hour) = (year % 100, (hour + 11) % 12 + 1);
+            let year = year % 100;
+            let hour = (hour + 11) % 12 + 1;
             write!(
                 f,
                 "{month}/{day}/{year:02}, {hour}:{minute:02}:{second:02} {half} {}",
@@ -44,7 +45,8 @@ impl DateFormatter {
         let time = self.local(wall_ms);
         fmt::from_fn(move |f| {
             let Local { weekday, year, month, day, hour, minute, second, .. } = time;
-            let (weekday, month) = (WEEKDAYS[weekday], MONTHS[month - 1]);
+            let weekday = WEEKDAYS[weekday];
+            let month = MONTHS[month - 1];
             write!(
                 f,
                 "{weekday} {month} {day:02} {hour:02}:{minute:02}:{second:02} {} {year}",
@@ -61,7 +63,8 @@ impl DateFormatter {
         });
         let zone = self.zone.to_offset_info(nearest);
         let seconds = wall_ms.div_euclid(1000) + i64::from(zone.offset().seconds());
-        let (day, second) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
+        let day = seconds.div_euclid(86_400);
+        let second = seconds.rem_euclid(86_400);
         let (year, month, day_of_month) = civil_from_days(day);
         Local {
             weekday: day.rem_euclid(7) as usize,
@@ -99,7 +102,8 @@ fn civil_from_days(day: i64) -> (i64, usize, i64) {
         }
         _ => {
             let day = day + 719_468;
-            let (era, day) = (day.div_euclid(146_097), day.rem_euclid(146_097));
+            let era = day.div_euclid(146_097);
+            let day = day.rem_euclid(146_097);
             let year = (day - day / 1460 + day / 36_524 - day / 146_096) / 365;
             (year + era * 400, day - (365 * year + year / 4 - year / 100))
         }

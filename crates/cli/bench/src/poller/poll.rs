@@ -33,7 +33,8 @@ impl Poller {
         let (indexes, mut sockets): (Vec<_>, Vec<_>) = open.unzip();
         // An interrupted wait is an empty one.
         let _ = poll(&mut sockets, Some(timeout));
-        let found = indexes.into_iter().zip(&sockets).filter(|(_, it)| !it.revents().is_empty());
+        let found =
+            indexes.into_iter().zip(&sockets).filter(|(_, socket)| !socket.revents().is_empty());
         ready.extend(found.map(|(index, socket)| Ready {
             index,
             is_readable:

@@ -75,10 +75,12 @@ impl Layout for Kafka {
 
 impl Script for Requests<'_> {
     fn begin(&mut self, session: usize, out: &mut Outbox) {
-        let (layout, position) = (self.layout, self.positions[session]);
+        let layout = self.layout;
+        let position = self.positions[session];
         self.positions[session] = (position + 1) % (2 * layout.share);
         let done = position / (2 * BURST_PARTITIONS) * BURST_PARTITIONS;
-        let (burst, step) = (BURST_PARTITIONS.min(layout.share - done), position - 2 * done);
+        let burst = BURST_PARTITIONS.min(layout.share - done);
+        let step = position - 2 * done;
         let key = (self.first_session + session) * layout.share + done + step % burst;
         if step < burst {
             return out.read(self.keys.get(key), &layout.states[key], false);

@@ -38,7 +38,9 @@ impl Keeper {
         let table = |number| format!("{top}/replicated_table_{number:07}");
         let key = |key| format!("{}/202601_{key:07}_{key:07}_0", table(key / children));
         Keeper {
-            logs: (0..connections).map(|it| format!("{top}/replication_log_{it:08}")).collect(),
+            logs: (0..connections)
+                .map(|index| format!("{top}/replication_log_{index:08}"))
+                .collect(),
             tables: (0..count.div_ceil(children)).map(table).collect(),
             keys: (0..count).map(key).collect(),
             children,
@@ -81,7 +83,8 @@ impl Layout for Keeper {
 
 impl Script for Requests<'_> {
     fn begin(&mut self, session: usize, out: &mut Outbox) {
-        let (layout, own) = (self.layout, self.first_session + session);
+        let layout = self.layout;
+        let own = self.first_session + session;
         let share = layout.keys.len() / layout.logs.len();
         let key = own * share + self.random.below(share);
         match self.random.below(100) {

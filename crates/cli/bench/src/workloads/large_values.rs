@@ -44,7 +44,9 @@ impl Layout for LargeValues {
     }
 
     fn script(&self, sessions: Range<usize>) -> Box<dyn Script + '_> {
-        let (path, sessions, values) = (&self.path, sessions.len(), Values::new(self.size));
+        let path = &self.path;
+        let sessions = sessions.len();
+        let values = Values::new(self.size);
         Box::new(Requests { path, sessions, values, version: 0, value: Vec::new(), behind: 0 })
     }
 }
@@ -57,7 +59,8 @@ impl Script for Requests<'_> {
     }
 
     fn begin(&mut self, _: usize, out: &mut Outbox) {
-        (self.version, self.behind) = (self.version + 1, self.sessions);
+        self.version += 1;
+        self.behind = self.sessions;
         self.values.get(0, self.version).clone_into(&mut self.value);
         out.push(Sent::new(OpCode::SetData, 0), |out| put_set(out, self.path, &self.value, -1));
     }

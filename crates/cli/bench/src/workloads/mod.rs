@@ -86,7 +86,8 @@ fn expect(holds: bool, otherwise: &'static str) -> Result<(), Fault> {
 
 /// A failed multi has a successful header, and an error for each part.
 fn check_multi(body: &Reader<'_>) -> Result<(), Fault> {
-    let (mut parts, mut first) = (Reader::new(body.remaining()), 0);
+    let mut parts = Reader::new(body.remaining());
+    let mut first = 0;
     while let (-1, false, _) = (parts.i32()?, parts.bool()?, parts.i32()?) {
         let code = parts.i32()?;
         first = if first == 0 { code } else { first };

@@ -106,7 +106,8 @@ impl Session {
 
     fn check_list(&mut self, slot: usize, body: &mut Reader<'_>) -> Result<(), Fault> {
         let own = proto::path::name(&self.member).filter(|_| slot == 0).map(str::as_bytes);
-        let (mut permanent, mut is_listed) = (0, false);
+        let mut permanent = 0;
+        let mut is_listed = false;
         for _ in 0..body.count()?.unwrap_or(0) {
             match body.buffer()?.unwrap_or_default() {
                 [b'p', ..] => permanent += 1,
@@ -115,7 +116,10 @@ impl Session {
         }
         let cversion = Stat::decode(body)?.cversion;
         let earlier = self.watched[slot].replace(cversion);
-        expect(earlier.is_none_or(|it| it == cversion), "a list has changed without an event")?;
+        expect(
+            earlier.is_none_or(|earlier| earlier == cversion),
+            "a list has changed without an event",
+        )?;
         expect(
             permanent == PERMANENT && is_listed == (self.is_member && slot == 0),
             "a list has other children",
@@ -135,7 +139,8 @@ impl Script for Requests<'_> {
     }
 
     fn begin(&mut self, session: usize, out: &mut Outbox) {
-        let (layout, state) = (self.layout, &mut self.sessions[session]);
+        let layout = self.layout;
+        let state = &mut self.sessions[session];
         let slot = self.random.below(USED_SERVICES);
         let service = layout.used_by(state, slot);
         match self.random.below(100) {
@@ -167,7 +172,8 @@ impl Script for Requests<'_> {
     }
 
     fn event(&mut self, session: usize, path: &[u8], _: &mut Outbox) -> Result<(), Fault> {
-        let (layout, state) = (self.layout, &mut self.sessions[session]);
+        let layout = self.layout;
+        let state = &mut self.sessions[session];
         let is_it = |slot: &usize| layout.services[layout.used_by(state, *slot)].as_bytes() == path;
         let watch = (0..USED_SERVICES).find(is_it).and_then(|slot| state.watched[slot].take());
         expect(watch.is_some(), "an event without a watch")

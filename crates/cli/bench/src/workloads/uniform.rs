@@ -98,7 +98,8 @@ impl Script for Requests<'_> {
             }
             _ => OpCode::SetData,
         };
-        let (sent, data) = (Sent::new(op, 0), &self.layout.data);
+        let sent = Sent::new(op, 0);
+        let data = &self.layout.data;
         let mut any_path = || &self.paths[self.random.below(self.paths.len())];
         match op {
             OpCode::SetData => out.push(sent, |out| put_set(out, any_path(), data, -1)),
@@ -129,7 +130,9 @@ impl Script for Requests<'_> {
     fn created(&self) -> Box<dyn Iterator<Item = String> + '_> {
         let folders = self.paths.iter().zip(&self.created);
         Box::new(
-            folders.flat_map(|(folder, count)| (0..*count).map(move |it| format!("{folder}/{it}"))),
+            folders.flat_map(|(folder, count)| {
+                (0..*count).map(move |index| format!("{folder}/{index}"))
+            }),
         )
     }
 }

@@ -59,7 +59,8 @@ impl Keys {
     }
 
     pub fn check_get(&mut self, sent: Sent, body: &mut Reader<'_>) -> Result<(), Fault> {
-        let (data, stat) = (body.buffer()?, Stat::decode(body)?);
+        let data = body.buffer()?;
+        let stat = Stat::decode(body)?;
         if self.versions[sent.key] == UNKNOWN {
             return Ok(());
         }

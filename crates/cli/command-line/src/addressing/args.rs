@@ -31,7 +31,8 @@ impl TargetArgs {
     /// How many of `args` the option at their start takes up; `None` if it is none of these.
     pub fn option_len(args: &[impl AsRef<str>]) -> Option<usize> {
         let option = args.first()?.as_ref().strip_prefix("--")?;
-        let (name, has_value) = option.split_once('=').map_or((option, false), |it| (it.0, true));
+        let (name, has_value) =
+            option.split_once('=').map_or((option, false), |parts| (parts.0, true));
         let command = Self::augment_args(Command::new(""));
         let known = command.get_arguments().find(|arg| arg.get_long() == Some(name))?;
         let needs_value = known.get_action().takes_values() && !known.is_require_equals_set();
@@ -53,8 +54,9 @@ impl TargetArgs {
 
     /// Whether a variable names TLS files.
     pub fn has_tls_variable() -> bool {
-        Settings::from_variables()
-            .is_ok_and(|it| it.tls_dir.is_some() || it.cacert.is_some() || it.cert.is_some())
+        Settings::from_variables().is_ok_and(|settings| {
+            settings.tls_dir.is_some() || settings.cacert.is_some() || settings.cert.is_some()
+        })
     }
 
     /// Options come first, then `--context`, the variables, and the current context.
@@ -95,7 +97,9 @@ impl TargetArgs {
             (None, Some(name)) => layers.push((Source::Context, Contexts::load()?.get(&name)?)),
             (None, None) if has_variable => {}
             (None, None) => {
-                layers.extend(Contexts::load()?.current()?.map(|it| (Source::Context, it)));
+                layers.extend(
+                    Contexts::load()?.current()?.map(|settings| (Source::Context, settings)),
+                );
             }
         }
         Target::new(&layers, self.session_timeout)

@@ -34,7 +34,8 @@ impl Contexts {
         }
         let bytes = fs::read(&path).map_err(|error| Failure::file("read", &path, &error))?;
         let text = config::text::decode(&bytes);
-        let version = serde_json::from_str(&text).ok().and_then(|it: Value| it["version"].as_u64());
+        let version =
+            serde_json::from_str(&text).ok().and_then(|file: Value| file["version"].as_u64());
         let problem = match (version, serde_json::from_str(&text)) {
             (Some(VERSION), Ok(contexts)) => return Ok(contexts),
             (None | Some(VERSION), Err(error)) => {

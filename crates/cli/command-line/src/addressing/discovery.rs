@@ -22,9 +22,10 @@ impl Target {
             let port = url.port_or_known_default().unwrap_or_default();
             let server = Server { host: host_of(&url), port };
             let may_be_https = !text.contains("://") && self.has_tls_files();
-            match may_be_https && speaks_tls(&server).await != Some(false) {
-                true => parse_url(&format!("https://{server}{}", url.path())),
-                false => Ok(url),
+            if may_be_https && speaks_tls(&server).await != Some(false) {
+                parse_url(&format!("https://{server}{}", url.path()))
+            } else {
+                Ok(url)
             }
         };
         let urls = join_all(admin.text.split(',').map(parse)).await;
@@ -74,7 +75,8 @@ impl Target {
         };
         let mut problem = None;
         for candidate in candidates(&server.host, admin) {
-            let url = parse_url(&format!("{scheme}://{candidate}")).map_err(|it| it.to_string())?;
+            let url =
+                parse_url(&format!("{scheme}://{candidate}")).map_err(|error| error.to_string())?;
             match self.ports_at(&url).await {
                 Ok(Some(other)) if other.process == ports.process => return Ok(url),
                 Ok(_) => problem
@@ -141,20 +143,22 @@ impl Target {
     /// `--admin` must not be overruled by a variable or a context of another ensemble.
     pub(super) async fn check_same_server(&self, port: &ClientPort) -> Result<(), Failure> {
         let process = self.first_admin().await?.1.map(|ports| ports.process);
-        match ports_of(port).await?.into_iter().any(|ports| Some(ports.process) == process) {
-            true => Ok(()),
-            false => Err(Failure::invalid(format!(
+        if ports_of(port).await?.into_iter().any(|ports| Some(ports.process) == process) {
+            Ok(())
+        } else {
+            Err(Failure::invalid(format!(
                 "--admin is not that of a server in {}, which OXKEEPER_SERVERS or the context names; \
                  pass --servers too",
                 port.servers
-            ))),
+            )))
         }
     }
 
     /// Those of the named admin ports whose process is that of one of the servers.
     pub async fn admin_urls_of(&self, port: &ClientPort) -> Result<Vec<Url>, Failure> {
         let Some(admin) = &self.admin else { return Ok(Vec::new()) };
-        let (urls, servers) = (self.admin_urls(admin).await?, ports_of(port).await?);
+        let urls = self.admin_urls(admin).await?;
+        let servers = ports_of(port).await?;
         let is_own = async |url: &Url| {
             let ports = self.ports_at(url).await.ok()??;
             servers.iter().any(|server| server.process == ports.process).then(|| url.clone())

@@ -61,9 +61,10 @@ impl Target {
         let mut settings = Settings::default();
         for (_, layer) in layers {
             // A folder that is overridden need not exist.
-            match settings.cacert.is_some() && settings.cert.is_some() {
-                true => settings.complete(layer),
-                false => settings.complete(&layer.with_files_of_tls_dir()?),
+            if settings.cacert.is_some() && settings.cert.is_some() {
+                settings.complete(layer)
+            } else {
+                settings.complete(&layer.with_files_of_tls_dir()?)
             }
         }
         if settings.key.is_some() && settings.cert.is_none() {
@@ -77,14 +78,17 @@ impl Target {
                 Some((rank, Address { text: field(layer)?.to_owned(), source: *source }))
             })
         };
-        let (servers, mut admin) = (find(Settings::connect_string), find(Settings::admin_list));
+        let servers = find(Settings::connect_string);
+        let mut admin = find(Settings::admin_list);
         let is_overridden =
-            |admin: &mut (usize, _)| servers.as_ref().is_some_and(|it| it.0 < admin.0);
+            |admin: &mut (usize, _)| servers.as_ref().is_some_and(|servers| servers.0 < admin.0);
         let overridden_admin = admin.take_if(is_overridden).map(|(_, address)| address);
-        let (mut servers, mut admin) = (servers.map(|it| it.1), admin.map(|it| it.1));
+        let mut servers = servers.map(|servers| servers.1);
+        let mut admin = admin.map(|admin| admin.1);
         if servers.is_none() && admin.is_none() {
             let default = |text: &str| Some(Address { text: text.into(), source: Source::Default });
-            (servers, admin) = (default(DEFAULT_SERVERS), default(DEFAULT_ADMIN));
+            servers = default(DEFAULT_SERVERS);
+            admin = default(DEFAULT_ADMIN);
         }
         let logins = settings.logins()?;
         Ok(Target {
@@ -105,7 +109,8 @@ impl Target {
 
     /// Whether the user has named the admin port in preference to the servers.
     pub fn prefers_admin(&self) -> bool {
-        self.servers.is_none() || self.admin.as_ref().is_some_and(|it| it.source == Source::Option)
+        self.servers.is_none()
+            || self.admin.as_ref().is_some_and(|admin| admin.source == Source::Option)
     }
 
     /// For the commands that read a server's history. Their admin port has always ranked above
@@ -113,7 +118,8 @@ impl Target {
     #[must_use]
     pub fn for_history(mut self) -> Self {
         if self.admin.is_some() {
-            self.servers.take_if(|it| matches!(it.source, Source::Variable | Source::Default));
+            self.servers
+                .take_if(|servers| matches!(servers.source, Source::Variable | Source::Default));
         }
         self
     }
@@ -121,7 +127,8 @@ impl Target {
     /// `--servers` together with the `OXKEEPER_ADMIN` that it overrides, as `undelete` has always
     /// taken them. The caller must check that they are of one ensemble.
     pub fn with_admin_variable(&self) -> Option<Self> {
-        let admin = self.overridden_admin.clone().filter(|it| it.source == Source::Variable)?;
+        let admin =
+            self.overridden_admin.clone().filter(|admin| admin.source == Source::Variable)?;
         Some(Target { admin: Some(admin), overridden_admin: None, ..self.clone() })
     }
 
@@ -202,15 +209,17 @@ impl Target {
     /// The settings of Java's client, which are read at the first call.
     pub fn java_settings(&self) -> Result<ClientSettings, Failure> {
         let Settings { properties, client_configuration, .. } = &self.settings;
-        let properties: Vec<_> = properties.iter().map(|it| format!("-D{it}")).collect();
+        let properties: Vec<_> =
+            properties.iter().map(|property| format!("-D{property}")).collect();
         let load = || ClientSettings::load(&properties, client_configuration.as_deref());
         self.java.get_or_init(load).clone().map_err(Failure::invalid)
     }
 
     /// Whether the options or a context may add to the TLS settings of Java's client.
     pub fn names_java_tls(&self) -> bool {
-        let is_tls = |it: &String| {
-            it.starts_with("zookeeper.ssl.") || it.starts_with("zookeeper.client.secure")
+        let is_tls = |property: &String| {
+            property.starts_with("zookeeper.ssl.")
+                || property.starts_with("zookeeper.client.secure")
         };
         self.settings.client_configuration.is_some() || self.settings.properties.iter().any(is_tls)
     }

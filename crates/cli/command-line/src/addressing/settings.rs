@@ -73,7 +73,8 @@ pub(super) fn variable(name: &str) -> Result<Option<String>, Failure> {
 impl Settings {
     pub(super) fn from_variables() -> Result<Self, Failure> {
         let file = |name| env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from);
-        let tls = match variable("OXKEEPER_TLS")?.map(|it| it.trim().to_lowercase()).as_deref() {
+        let tls = match variable("OXKEEPER_TLS")?.map(|text| text.trim().to_lowercase()).as_deref()
+        {
             None => None,
             Some("true" | "yes" | "on" | "1") => Some(true),
             Some("false" | "no" | "off" | "0") => Some(false),
@@ -135,7 +136,8 @@ impl Settings {
     pub(super) fn with_files_of_tls_dir(&self) -> Result<Settings, Failure> {
         let mut settings = self.clone();
         let Some(dir) = &self.tls_dir else { return Ok(settings) };
-        let file = |name| Some(dir.join(name)).filter(|it| !matches!(it.try_exists(), Ok(false)));
+        let file =
+            |name| Some(dir.join(name)).filter(|path| !matches!(path.try_exists(), Ok(false)));
         settings.cacert = settings.cacert.or_else(|| file(folder::AUTHORITY));
         if settings.cacert.is_none() {
             return Err(Failure::invalid(format!(
@@ -182,7 +184,8 @@ impl Settings {
         let mut logins: Vec<String> = logins
             .filter(|auth| !auth.is_empty())
             .map(|auth| {
-                auth.strip_prefix("digest ").map_or(auth.into(), |it| format!("digest:{it}"))
+                auth.strip_prefix("digest ")
+                    .map_or(auth.into(), |credentials| format!("digest:{credentials}"))
             })
             .collect();
         if logins.iter().any(|auth| !auth.contains(':') && !matches!(&**auth, "ip" | "x509")) {
@@ -197,7 +200,8 @@ impl Settings {
         };
         let mut bytes = Vec::new();
         let read = |opened| std::io::Read::take(opened, PASSWORD_MAX_BYTES);
-        let read = fs::File::open(file).and_then(|it| std::io::copy(&mut read(it), &mut bytes));
+        let read =
+            fs::File::open(file).and_then(|opened| std::io::copy(&mut read(opened), &mut bytes));
         let length = read.map_err(|error| Failure::file("read", file, &error))?;
         let text = config::text::decode(&bytes);
         let password = text.trim_end_matches(['\r', '\n']);

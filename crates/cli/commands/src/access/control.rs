@@ -132,9 +132,9 @@ async fn explain(target: &Target, user: Option<&str>, path: &str, output: Output
         None => "  no role has a grant at or above it, so its ACL alone decides".to_owned(),
     });
     let grants = it.grants.iter();
-    lines.extend(
-        grants.map(|it| format!("  role {} grants {} on {}", it.role, it.permissions, it.path)),
-    );
+    lines.extend(grants.map(|grant| {
+        format!("  role {} grants {} on {}", grant.role, grant.permissions, grant.path)
+    }));
     if it.protected_by.is_some() && it.grants.is_empty() {
         lines.push("  no role grants it anything there".to_owned());
     }

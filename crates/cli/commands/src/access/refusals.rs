@@ -22,7 +22,9 @@ impl Refusals {
         // The reports of the load name the members.
         for answer in ensemble.ask(&Query::default()).await {
             let status = match (answer.report, ensemble.client(&answer.address)) {
-                (Ok(_), Ok(client)) => report::status(&client).await.map_err(|it| it.message),
+                (Ok(_), Ok(client)) => {
+                    report::status(&client).await.map_err(|failure| failure.message)
+                }
                 (Err(why), _) | (_, Err(Failure { message: why, .. })) => Err(why),
             };
             servers.push(ServerRefusals::new(answer.id, answer.address, status));
@@ -42,19 +44,23 @@ impl Refusals {
         lines.extend(counts.iter().map(|(what, count)| {
             format!("  {what} ({count} {})", if *count == 1 { "time" } else { "times" })
         }));
-        if let unlisted @ 1.. = self.servers.iter().map(|it| it.unlisted_refusals).sum::<u64>() {
+        if let unlisted @ 1.. =
+            self.servers.iter().map(|server| server.unlisted_refusals).sum::<u64>()
+        {
             lines.push(format!("  and {unlisted} requests of further clients"));
         }
         lines
     }
 
     pub(super) fn require_all(&self) -> Result<(), Failure> {
-        let reason =
-            |it: &ServerRefusals| it.error.as_ref().map(|why| format!("{}: {why}", it.address));
+        let reason = |server: &ServerRefusals| {
+            server.error.as_ref().map(|why| format!("{}: {why}", server.address))
+        };
         let reasons: Vec<_> = self.servers.iter().filter_map(reason).collect();
-        match reasons.is_empty() {
-            true => Ok(()),
-            false => Err(Failure::new(format!("the report is incomplete. {}", reasons.join(". ")))),
+        if reasons.is_empty() {
+            Ok(())
+        } else {
+            Err(Failure::new(format!("the report is incomplete. {}", reasons.join(". "))))
         }
     }
 }

@@ -110,7 +110,8 @@ async fn note_surprises(
 ) {
     let explain =
         async |client: &client::Client| report::explain(client, &stored.document, None, path).await;
-    if with_client(target, output, explain).await.is_ok_and(|it| it.acl.is_none()) {
+    if with_client(target, output, explain).await.is_ok_and(|explanation| explanation.acl.is_none())
+    {
         output.note(&format!("there is no node {path:?} yet; check its spelling"));
     }
     let has = stored.document.roles.get(&rights.name).and_then(|role| role.grants.get(path));
@@ -136,11 +137,13 @@ impl Rights {
         if is_grant && path.is_some() && self.permissions.is_none() {
             return Err(Failure::invalid("--path needs --permissions, such as r or cdrw"));
         }
-        let (name, permissions, capabilities) =
-            (self.name.clone(), self.permissions.clone(), self.capability.clone());
-        Ok(match is_grant {
-            true => Change::GrantRole { name, path, permissions, capabilities },
-            false => Change::RevokeRole { name, path, permissions, capabilities },
+        let name = self.name.clone();
+        let permissions = self.permissions.clone();
+        let capabilities = self.capability.clone();
+        Ok(if is_grant {
+            Change::GrantRole { name, path, permissions, capabilities }
+        } else {
+            Change::RevokeRole { name, path, permissions, capabilities }
         })
     }
 }
@@ -150,7 +153,8 @@ fn grants(role: &RoleView) -> Vec<String> {
 }
 
 fn line(role: &RoleView) -> String {
-    let (grants, capabilities) = (or_none(&grants(role)), or_none(&role.capabilities));
+    let grants = or_none(&grants(role));
+    let capabilities = or_none(&role.capabilities);
     format!("{}: grants {grants}; capabilities {capabilities}", role.name)
 }
 

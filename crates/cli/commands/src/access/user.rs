@@ -131,7 +131,7 @@ impl Items {
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
-        let ms = |duration: &Option<Duration>| duration.map(|it| it.as_millis() as u64);
+        let ms = |duration: &Option<Duration>| duration.map(|duration| duration.as_millis() as u64);
         let (name, wanted) = match &self.action {
             Action::List => {
                 let users = read(&target, output).await?.users();
@@ -147,12 +147,14 @@ impl Args {
             }
             Action::Add { name, password_stdin, expires, items } => {
                 let password = password_stdin.then(read_password).transpose()?;
-                let (expires_in_ms, items) = (ms(expires), items.to_change());
+                let expires_in_ms = ms(expires);
+                let items = items.to_change();
                 (name, Change::AddUser { name: name.clone(), password, expires_in_ms, items })
             }
             Action::Password { name, expires, keep_old, .. } => {
-                let (password, expires_in_ms, keep_old_ms) =
-                    (read_password()?, ms(expires), ms(keep_old));
+                let password = read_password()?;
+                let expires_in_ms = ms(expires);
+                let keep_old_ms = ms(keep_old);
                 (
                     name,
                     Change::SetPassword {
@@ -195,15 +197,16 @@ fn read_password() -> Result<String, Failure> {
 }
 
 fn logins(user: &UserView) -> Vec<String> {
-    let password = |it: &PasswordView| match it.expires_ms.map(time_text) {
+    let password = |password: &PasswordView| match password.expires_ms.map(time_text) {
         None => "password".to_owned(),
-        Some(time) if it.is_expired => format!("password expired at {time}"),
+        Some(time) if password.is_expired => format!("password expired at {time}"),
         Some(time) => format!("password until {time}"),
     };
     let kinds =
         [("sasl", &user.sasl), ("certificate", &user.certificates), ("address", &user.addresses)];
-    let others =
-        kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |it| format!("{kind} {it}")));
+    let others = kinds
+        .into_iter()
+        .flat_map(|(kind, all)| all.iter().map(move |alias| format!("{kind} {alias}")));
     user.passwords.iter().map(password).chain(others).collect()
 }
 

@@ -56,8 +56,8 @@ struct Keep {
 impl Keep {
     fn parse(text: &str) -> Result<Self, String> {
         let text = text.trim();
-        let (period, has_unit) =
-            (command_line::positive_duration(text), text.parse::<f64>().is_err());
+        let period = command_line::positive_duration(text);
+        let has_unit = text.parse::<f64>().is_err();
         match period {
             Ok(period) if has_unit || period >= BARE_KEEP_MIN => Ok(Keep { period, has_unit }),
             Ok(_) => Err(format!(
@@ -124,7 +124,8 @@ impl Args {
 
     fn back_up(&self, location: &str, output: Output) -> Result<(), Failure> {
         if let Some(Keep { period, has_unit: false }) = self.keep {
-            let (seconds, hours) = (period.as_secs(), period.as_secs_f64() / 3600.0);
+            let seconds = period.as_secs();
+            let hours = period.as_secs_f64() / 3600.0;
             output.note(&format!(
                 "warning: --keep has no unit and is taken as seconds ({hours:.1} hours); write \
                  {seconds}s"

@@ -17,7 +17,7 @@ const PROBE_SESSIONS: usize = 3;
 
 /// Beside `--servers`, each URL of `OXKEEPER_ADMIN` counts only if it belongs to one of them.
 pub(super) fn choose(target: &Target, output: Output) -> Result<(Admin, Status)> {
-    let all = |it: &Target| Ok(Admin::all(&wait_for(it.admin())?));
+    let all = |target: &Target| Ok(Admin::all(&wait_for(target.admin())?));
     let Some(with_variable) = target.with_admin_variable() else {
         return first_available(all(target)?);
     };
@@ -58,7 +58,8 @@ fn find_among_servers(mut admins: Vec<Admin>, port: &ClientPort, output: Output)
     let mut problem = None;
     admins.retain(|admin| admin.status(&[]).map_err(|error| problem = Some(error)).is_ok());
     let servers = parse_servers(&port.servers)?;
-    let (mut has_answer, mut unreachable) = (false, None);
+    let mut has_answer = false;
+    let mut unreachable = None;
     for server in &servers {
         for admin in &admins {
             match sees_sessions(admin, &port.at(&server.to_string()), output) {

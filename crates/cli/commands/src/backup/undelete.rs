@@ -57,9 +57,10 @@ impl Args {
         let path = full_path(&target, &self.path)?;
         let (admin, status) = history_port::choose(&target, output)?;
         let is_unchecked = !target.has_servers() && status.predates_port_discovery();
-        let port = match is_unchecked {
-            true => target.client_port_at(&client_port(&admin, &status), false)?,
-            false => wait_for(target.client_port_beside(&admin.url, output))?,
+        let port = if is_unchecked {
+            target.client_port_at(&client_port(&admin, &status), false)?
+        } else {
+            wait_for(target.client_port_beside(&admin.url, output))?
         };
         // Behind a proxy or a port mapping, that port may be another ensemble's.
         if is_unchecked && !history_port::sees_sessions(&admin, &port, output)? {
@@ -111,9 +112,10 @@ impl Args {
 
     fn pick(&self, deletions: &[Deletion], output: Output) -> Result<Zxid> {
         let is_listed = print_list(deletions, output).is_ok();
-        let answer = match is_listed && !self.write.yes && !output.is_json {
-            true => prompt::ask("Which deletion (its id, such as 0x1a2b)?"),
-            false => None,
+        let answer = if is_listed && !self.write.yes && !output.is_json {
+            prompt::ask("Which deletion (its id, such as 0x1a2b)?")
+        } else {
+            None
         };
         let Some(Ok(id)) = answer.as_deref().map(deletion_id) else {
             return Err(Error::Refused(format!(
@@ -139,7 +141,8 @@ fn connect(admin: &Admin, connection: &Connection, is_unchecked: bool) -> Result
 }
 
 fn other_server(admin: &Admin, port: &ClientPort) -> Error {
-    let (servers, admin) = (&port.servers, admin.name());
+    let servers = &port.servers;
+    let admin = admin.name();
     Error::Refused(format!("{servers} is not the client port of {admin}; name that with --servers"))
 }
 

@@ -30,7 +30,7 @@ pub(super) fn run(
 
     let options = args.options();
     let connect = async || connection.connect().await;
-    let plan = Plan::new(&subtree, &options, &connect, &Terminal(output))?;
+    let plan = Plan::new(&subtree, &options, connect, &Terminal(output))?;
     let report = Report::new(&plan, &origin);
     let printed = print_plan(&report, output);
     if args.dry_run {
@@ -54,7 +54,7 @@ pub(super) fn run(
         return allowed.and(printed);
     }
 
-    let warnings = plan.apply(&connect, &Terminal(output))?;
+    let warnings = plan.apply(connect, &Terminal(output))?;
     let printed = print_result(&report, Some(&warnings), output);
     options.check_whole(&warnings, "the restore is incomplete", "--partial")?;
     printed

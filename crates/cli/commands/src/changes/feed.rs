@@ -71,7 +71,7 @@ impl Change {
     fn users(&self) -> String {
         let mut names = Vec::new();
         for (_, name) in self.identities.iter().filter_map(|identity| identity.split_once(':')) {
-            let is_plain = name.chars().all(|it| it.is_alphanumeric() || "-_.@/".contains(it));
+            let is_plain = name.chars().all(|c| c.is_alphanumeric() || "-_.@/".contains(c));
             let name = if is_plain { format!(" user={name}") } else { format!(" user={name:?}") };
             if !names.contains(&name) {
                 names.push(name);

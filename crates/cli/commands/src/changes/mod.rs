@@ -81,7 +81,8 @@ impl Printer for Lines {
             out.push_str(json);
         } else {
             let Change { position, kind, session, .. } = change;
-            let (time, path) = (change.time_text(), escape_controls(&change.path));
+            let time = change.time_text();
+            let path = escape_controls(&change.path);
             // Writing to a string cannot fail.
             let _ = write!(out, "{position} {time} {kind} {path} session={session}");
             out.push_str(&change.details());

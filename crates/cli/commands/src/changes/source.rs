@@ -48,7 +48,8 @@ impl SourceArgs {
         let target = target.resolve()?.for_history();
         let path = &target.full_path(path)?;
         if let Some(from) = self.stored() {
-            let (from_log_dir, is_recursive) = (self.from_log_dir.as_deref(), !is_one_node);
+            let from_log_dir = self.from_log_dir.as_deref();
+            let is_recursive = !is_one_node;
             let stored =
                 StoredChanges { from, from_log_dir, path, is_recursive, since, user, with_data };
             return print_stored(&stored, printer, output);

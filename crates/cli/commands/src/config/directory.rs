@@ -84,7 +84,8 @@ impl Directory {
         if let Err(error) = fs::metadata(&self.root) {
             let error = fs::create_dir_all(&self.root).err().unwrap_or(error);
             changes.failures.push(Failure::file("write to", &self.root, &error));
-            (changes.misses_directory, self.pending) = (true, pending);
+            changes.misses_directory = true;
+            self.pending = pending;
             return changes;
         }
         let staged = self.stage_all(&pending, &mut changes, &mut failed);
@@ -116,8 +117,8 @@ impl Directory {
             if is_directory.zip(self.manifest.entries().get(relative)).is_some_and(|(a, b)| a != *b)
             {
                 let prefix = format!("{relative}/");
-                let below = pending.range(prefix.clone()..).map(|(it, _)| it);
-                let below: Vec<_> = below.take_while(|it| it.starts_with(&prefix)).collect();
+                let below = pending.range(prefix.clone()..).map(|(path, _)| path);
+                let below: Vec<_> = below.take_while(|path| path.starts_with(&prefix)).collect();
                 for relative in below.into_iter().rev().chain([relative]) {
                     self.remove(relative, changes, failed);
                 }

@@ -62,7 +62,8 @@ impl Pattern {
         let real = |path: &str| fs::canonicalize(path).ok();
         let dir = fs::canonicalize(dir).ok();
         for end in (1..self.names.len()).rev() {
-            let (start, rest) = (self.names[..end].join("/"), self.names[end..].join("/"));
+            let start = self.names[..end].join("/");
+            let rest = self.names[end..].join("/");
             let absolute = format!("/{start}");
             if absolute == root || dir.is_some() && [real(&start), real(&absolute)].contains(&dir) {
                 return Err(Failure::new(format!(

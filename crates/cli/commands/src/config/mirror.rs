@@ -79,7 +79,8 @@ impl Mirror {
     /// from that.
     pub async fn settle(&mut self) -> Result<bool, Failure> {
         const LOSSES_MAX: u32 = 10;
-        let (mut backoff, mut losses) = (Retry::default(), 0);
+        let mut backoff = Retry::default();
+        let mut losses = 0;
         loop {
             let error = match self.read_until_consistent().await {
                 Ok(is_consistent) => return Ok(is_consistent),
@@ -111,7 +112,8 @@ impl Mirror {
     }
 
     pub fn take_changes(&mut self, output: Output) -> Entries {
-        let (prefix, mut entries) = (child_prefix(&self.root), Entries::new());
+        let prefix = child_prefix(&self.root);
+        let mut entries = Entries::new();
         for path in std::mem::take(&mut self.changed) {
             let entry = self.nodes.get(&path).map(|node| self.entry(&path, node, output));
             if let Some(relative) = path.strip_prefix(&prefix).filter(|_| path != self.root) {
@@ -124,7 +126,8 @@ impl Mirror {
     fn entry(&self, path: &str, node: &Node, output: Output) -> Entry {
         let prefix = child_prefix(path);
         let next = self.nodes.range(prefix.clone()..).next();
-        let is_directory = path == self.root || next.is_some_and(|(it, _)| it.starts_with(&prefix));
+        let is_directory =
+            path == self.root || next.is_some_and(|(next_path, _)| next_path.starts_with(&prefix));
         match node.data.bytes() {
             Some(data) if !is_directory => {
                 Entry::File { data: data.to_vec(), is_private: node.is_private }

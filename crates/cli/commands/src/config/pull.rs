@@ -51,7 +51,8 @@ impl Args {
         let directory = self.open()?;
         let files = directory.pulled_files();
         if mirror.is_empty() && files >= MANY_DELETIONS && !self.yes {
-            let (path, dir) = (&self.path, self.dir.display());
+            let path = &self.path;
+            let dir = self.dir.display();
             confirm(&format!(
                 "{path} is empty, so all {files} pulled files in {dir} would be deleted"
             ))
@@ -76,7 +77,9 @@ impl Args {
         connection.connect().await?;
         let mut mirror = Mirror::new(&connection.source, &self.path);
         let mut is_due = is_exec_due(&directory);
-        let (mut backoff, mut retry_at, mut problems) = (Retry::default(), None, Vec::new());
+        let mut backoff = Retry::default();
+        let mut retry_at = None;
+        let mut problems = Vec::new();
         loop {
             let retry = sleep_until(retry_at.unwrap_or_else(Instant::now));
             tokio::select! {
@@ -96,13 +99,16 @@ impl Args {
             (directory, changes) = write(directory, &mut mirror, output).await?;
             is_due |= !changes.is_empty();
             let previous = std::mem::take(&mut problems);
-            problems.extend(changes.failures.iter().map(|it| without_temporary_name(&it.message)));
+            problems.extend(
+                changes.failures.iter().map(|failure| without_temporary_name(&failure.message)),
+            );
             if !problems.is_empty() && problems != previous {
                 changes.failures.iter().for_each(|failure| output.failure(failure));
                 output.note(&format!("{}; still trying", self.incomplete()));
             }
             if problems.is_empty() && self.exec(&directory, is_due, output).await == 0 {
-                (is_due, backoff) = (false, Retry::default());
+                is_due = false;
+                backoff = Retry::default();
             } else {
                 retry_at = Some(Instant::now() + backoff.next_pause());
             }
@@ -149,7 +155,8 @@ impl Args {
     }
 
     fn summary(&self, changes: &Changes) -> String {
-        let (written, deleted) = (changes.written.len(), changes.deleted.len());
+        let written = changes.written.len();
+        let deleted = changes.deleted.len();
         format!("{}: {written} written, {deleted} deleted", self.dir.display())
     }
 
@@ -179,7 +186,7 @@ async fn write(
         let changes = directory.update(entries, output);
         (directory, changes)
     });
-    let (directory, changes) = written.await.map_err(|it| Failure::new(it.to_string()))?;
+    let (directory, changes) = written.await.map_err(|error| Failure::new(error.to_string()))?;
     if changes.misses_directory {
         mirror.mark_all_changed();
     }

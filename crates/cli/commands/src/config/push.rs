@@ -52,12 +52,13 @@ impl Args {
                 "a push to / would delete all other znodes; name a subtree, or pass --keep",
             ));
         }
-        self.exclude.iter().try_for_each(|it| it.check_start(&self.dir, &self.path))?;
+        self.exclude.iter().try_for_each(|pattern| pattern.check_start(&self.dir, &self.path))?;
         let limits = Limits::of(connection);
         let file_bytes_max = limits.transaction_bytes.saturating_sub(limits.op_overhead);
         let files = source::read(&self.dir, &self.path, &self.exclude, file_bytes_max)?;
         let client = connection.connect().await?;
-        let (mut applied, mut agreed) = (0, 0);
+        let mut applied = 0;
+        let mut agreed = 0;
         for attempt in 1.. {
             let tree = TreeCache::start(&client, &self.path).await?.snapshot();
             let ops = self.plan(&files, &tree)?;
@@ -96,7 +97,8 @@ impl Args {
     fn mass_deletion(&self, files: &Files, tree: &Tree, ops: &[Op<'_>]) -> Option<(usize, String)> {
         let counts = |path: &str| !is_bookkeeping(self.relative(path));
         let is_lost = |path: &str| counts(path) && !files.contains_key(path);
-        let lost = changes(ops, &self.path).filter(|(it, path)| *it == "delete" && is_lost(path));
+        let lost =
+            changes(ops, &self.path).filter(|(action, path)| *action == "delete" && is_lost(path));
         let deleted = lost.count();
         let is_managed = |path: &str| counts(path) && !self.is_kept(tree, path);
         let present = descendants(tree, &self.path).filter(|(path, _)| is_managed(path));
@@ -105,7 +107,8 @@ impl Args {
         });
         let is_most = 2 * deleted > present && (deleted >= MANY_DELETIONS || stay == 0);
         is_most.then(|| {
-            let ([created, updated, _], dir) = (self.counts(ops), self.dir.display());
+            let [created, updated, _] = self.counts(ops);
+            let dir = self.dir.display();
             let plan = format!(
                 "pushing {dir} would delete {deleted} of the {present} znodes below {}, create \
                  {created} and update {updated} (--dry-run lists them, --keep deletes none)",
@@ -126,13 +129,14 @@ impl Args {
         let mut nodes = tree.get_key_value(path).into_iter().chain(descendants(tree, path));
         nodes.any(|(path, node)| {
             node.stat.ephemeral_owner != 0
-                || self.exclude.iter().any(|it| it.covers(self.relative(path)))
+                || self.exclude.iter().any(|pattern| pattern.covers(self.relative(path)))
         })
     }
 
     /// The numbers of created, updated and deleted znodes.
     fn counts(&self, ops: &[Op<'_>]) -> [usize; 3] {
-        let count = |action| changes(ops, &self.path).filter(|(it, _)| *it == action).count();
+        let count =
+            |action| changes(ops, &self.path).filter(|(planned, _)| *planned == action).count();
         ["create", "update", "delete"].map(count)
     }
 
@@ -173,7 +177,8 @@ impl Args {
         ops.extend(tree.keys().rev().filter(|_| !self.keep).filter(is_obsolete).map(delete));
         // A write to the root makes concurrent pushes conflict instead of merging.
         if let Some((path, root)) = tree.get_key_value(&self.path).filter(|_| !ops.is_empty()) {
-            let (data, version) = (root.data.bytes().unwrap_or_default(), Some(root.stat.version));
+            let data = root.data.bytes().unwrap_or_default();
+            let version = Some(root.stat.version);
             ops.insert(0, Op::Set { path, data, version });
         }
         Ok(ops)
@@ -192,9 +197,10 @@ impl Args {
     }
 
     fn acl(&self) -> AclList {
-        match self.private {
-            true => vec![Acl { perms: perms::ALL, id: Id::new("auth", "") }].into(),
-            false => AclList::open(),
+        if self.private {
+            vec![Acl { perms: perms::ALL, id: Id::new("auth", "") }].into()
+        } else {
+            AclList::open()
         }
     }
 
@@ -207,7 +213,9 @@ impl Args {
     ) -> Result<(), client::Error> {
         for ops in transactions {
             let mut result = client.multi(ops).await;
-            if tree.is_empty() && result.as_ref().is_err_and(|it| it.code() == ErrorCode::NoNode) {
+            if tree.is_empty()
+                && result.as_ref().is_err_and(|error| error.code() == ErrorCode::NoNode)
+            {
                 let parents = recipes::Parents::create(client, &self.path, &self.acl()).await?;
                 result = client.multi(ops).await;
                 parents.finish().await?;
@@ -293,7 +301,9 @@ impl Limits {
 
     /// Cuts the operations into as few transactions as their order allows.
     fn split<'a, 'b>(&self, ops: &'a [Op<'b>], files: &Files) -> Vec<&'a [Op<'b>]> {
-        let (mut transactions, mut start, mut bytes) = (Vec::new(), 0, 0);
+        let mut transactions = Vec::new();
+        let mut start = 0;
+        let mut bytes = 0;
         for (at, op) in ops.iter().enumerate() {
             let size = self.op_overhead
                 + match op {
@@ -305,7 +315,8 @@ impl Limits {
                 };
             if bytes + size > self.transaction_bytes && at > start {
                 transactions.push(&ops[start..at]);
-                (start, bytes) = (at, 0);
+                start = at;
+                bytes = 0;
             }
             bytes += size;
         }

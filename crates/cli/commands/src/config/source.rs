@@ -53,11 +53,14 @@ impl Reader<'_> {
             let entry = entry.map_err(failed)?;
             let lossy = child_prefix(znode) + &entry.file_name().to_string_lossy();
             let relative = &lossy[self.prefix.len()..];
-            if is_bookkeeping(relative) || self.excluded.iter().any(|it| it.covers(relative)) {
+            if is_bookkeeping(relative)
+                || self.excluded.iter().any(|pattern| pattern.covers(relative))
+            {
                 continue;
             }
             let child = entry.file_name().to_str().map(|name| child_prefix(znode) + name);
-            let child = child.filter(|it| client::path::check(it).is_ok() && it != "/zookeeper");
+            let child =
+                child.filter(|path| client::path::check(path).is_ok() && path != "/zookeeper");
             let invalid = || rejected(&entry.path(), "not a valid znode name; rename it");
             self.entry(&entry.path(), child.ok_or_else(invalid)?)?;
         }
@@ -79,7 +82,8 @@ impl Reader<'_> {
         if !metadata.is_file() {
             return Err(rejected(path, "not a regular file; remove it"));
         }
-        let (size, limit) = (metadata.len(), self.file_bytes_max.saturating_sub(znode.len()));
+        let size = metadata.len();
+        let limit = self.file_bytes_max.saturating_sub(znode.len());
         if size > limit as u64 {
             let reason = format!(
                 "too large for a znode ({size} bytes, at most {limit}); split it, or raise \

@@ -176,14 +176,12 @@ fn examine(args: &Args) -> io::Result<u8> {
     let has_files =
         args.brief || args.is_edit() || args.fix && matches!(Target::usual(), Target::Config(_));
     let may_add = targets.is_empty() && !has_files;
-    let resolve = || match may_add {
-        true => args.target.resolve(),
-        false => args.target.resolve_beside_arguments(),
-    };
+    let resolve =
+        || if may_add { args.target.resolve() } else { args.target.resolve_beside_arguments() };
     let time = args.seconds.max(Duration::from_secs(1));
     let find = || NamedServers::find(resolve()?, time / 2, args.output());
     if may_add || args.has_connection_options() {
-        named = find().map_err(|it| io::Error::other(it.message))?;
+        named = find().map_err(|failure| io::Error::other(failure.message))?;
         targets.append(&mut named.targets);
     } else if needs_tls_variables(&targets) {
         // The ports may be plain, so this is no reason to stop.
@@ -204,7 +202,9 @@ fn examine(args: &Args) -> io::Result<u8> {
     if args.is_edit() {
         return change(args, only_config(&targets)?);
     }
-    if let Some(name) = args.only.as_ref().filter(|name| CHECKS.iter().all(|it| it.name != *name)) {
+    if let Some(name) =
+        args.only.as_ref().filter(|name| CHECKS.iter().all(|check| check.name != *name))
+    {
         return Err(io::Error::other(format!("unknown check {name}; --checks lists them")));
     }
     let admin_port = args.admin_port.or(named.admin_port).unwrap_or(ADMIN_PORT);

@@ -47,20 +47,23 @@ impl NamedServers {
             return Ok(keys);
         }
         block_on(async {
-            let servers = match target.has_servers() {
-                true => parse_servers(target.name())?,
-                false => parse_servers(&target.client_port(output).await?.servers)?,
+            let servers = if target.has_servers() {
+                parse_servers(target.name())?
+            } else {
+                parse_servers(&target.client_port(output).await?.servers)?
             };
-            let learned = match has_pipe {
-                true => None,
-                false => timeout(limit, target.admin()).await.ok().and_then(Result::ok),
+            let learned = if has_pipe {
+                None
+            } else {
+                timeout(limit, target.admin()).await.ok().and_then(Result::ok)
             };
             let learned = learned.and_then(|admin| admin.urls()[0].port_or_known_default());
             // On this machine the usual port may be another server's. Nothing listens on port 0.
-            let admin_port =
-                learned.or(servers.iter().any(|it| net::is_loopback(&it.host)).then_some(0));
-            let targets =
-                servers.into_iter().map(|it| Target::Server { host: it.host, port: it.port });
+            let admin_port = learned
+                .or(servers.iter().any(|server| net::is_loopback(&server.host)).then_some(0));
+            let targets = servers
+                .into_iter()
+                .map(|server| Target::Server { host: server.host, port: server.port });
             Ok(NamedServers { targets: targets.collect(), admin_port, ..keys })
         })
     }

@@ -24,11 +24,12 @@ fn ask(login: &Target, servers: &[Server], output: Output) -> Result<Vec<Answer>
     // A guessed port gets no credentials while a named one can tell the members.
     let running = || servers.iter().filter(|server| server.is_zookeeper());
     let has_named = running().any(|server| server.is_named);
-    let asked = Vec::from_iter(running().filter(|it| it.is_named || !has_named));
+    let asked = Vec::from_iter(running().filter(|server| server.is_named || !has_named));
     if asked.is_empty() {
         return Err(Failure::new("no server is running, and events are kept in memory"));
     }
-    let mut target = login.at(&Vec::from_iter(asked.iter().map(|it| it.address())).join(","));
+    let mut target =
+        login.at(&Vec::from_iter(asked.iter().map(|server| server.address())).join(","));
     if asked.iter().all(|server| server.tls.is_some()) {
         target = target.with_tls();
     }

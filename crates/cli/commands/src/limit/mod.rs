@@ -104,7 +104,8 @@ async fn set(
     // Only an administrator can see the users.
     if let Tenant::Identity(identity) = &tenant
         && let Some(name) = identity.strip_prefix("user:")
-        && let Ok(Err(missing)) = ops::access::store::read(client).await.map(|it| it.user(name))
+        && let Ok(Err(missing)) =
+            ops::access::store::read(client).await.map(|stored| stored.user(name))
     {
         output.note(&format!("the limits are stored, but {}", missing.message));
     }

@@ -49,11 +49,12 @@ fn is_program(word: &OsString) -> bool {
 /// The program, and those arguments that name a file. Every client may read the node, and any other
 /// argument may be a password.
 fn describe(command: &[OsString]) -> String {
-    let word = |(at, word): (usize, &OsString)| match Path::new(word).exists()
-        || at == 0 && is_program(word)
-    {
-        true => word.to_string_lossy().into_owned(),
-        false => "...".to_owned(),
+    let word = |(at, word): (usize, &OsString)| {
+        if Path::new(word).exists() || at == 0 && is_program(word) {
+            word.to_string_lossy().into_owned()
+        } else {
+            "...".to_owned()
+        }
     };
     let mut words: Vec<_> = command.iter().enumerate().map(word).collect();
     words.dedup();

@@ -93,9 +93,12 @@ impl Args {
         }
         let connection = self.target.resolve()?.open(output).await?;
         if !self.runs_command() {
-            let print = connection.run_once(async |client| match self.list {
-                true => status::print_list(client, self.path(), output).await,
-                false => status::print(client, self.path(), output).await,
+            let print = connection.run_once(async |client| {
+                if self.list {
+                    status::print_list(client, self.path(), output).await
+                } else {
+                    status::print(client, self.path(), output).await
+                }
             });
             return print.await.map(|()| 0);
         }
@@ -125,7 +128,8 @@ impl Args {
             }
             Ok(Ok(None)) if self.skip_if_held => Err(Failure::new("").with_exit_code(0)),
             Ok(Ok(None)) | Err(_) => {
-                let (path, limit) = (self.path(), humantime::format_duration(limit));
+                let path = self.path();
+                let limit = humantime::format_duration(limit);
                 let message = format!(
                     "timed out after {limit} waiting for {path}; `oxkeeper lock --status` shows \
                      the holder"
@@ -142,7 +146,8 @@ impl Args {
         limit: Duration,
         output: Output,
     ) -> Result<Option<Guard>, Failure> {
-        let (started, mut backoff) = (Instant::now(), Retry::default());
+        let started = Instant::now();
+        let mut backoff = Retry::default();
         connection.connect().await?;
         loop {
             let client = connection.source.client();
@@ -152,8 +157,8 @@ impl Args {
                 Err(error) => error,
             };
             let Err(error) = connection.source.recover(&client, error).await else { continue };
-            let (mut failure, left) =
-                (Failure::from(error), limit.saturating_sub(started.elapsed()));
+            let mut failure = Failure::from(error);
+            let left = limit.saturating_sub(started.elapsed());
             if left.is_zero() {
                 // Not the exit code of a timeout, which says that another holder does the job.
                 failure.message.extend(refusal_cause(&failure).map(|cause| format!(" ({cause})")));
@@ -170,7 +175,8 @@ impl Args {
         client: &Client,
         limit: Duration,
     ) -> Result<Option<Guard>, recipes::Error> {
-        let (path, compat) = (self.path(), self.compat.into());
+        let path = self.path();
+        let compat = self.compat.into();
         let holder = Holder::this_process(&self.command).to_string();
         if let Some(permits) = self.permits.and_then(NonZeroUsize::new) {
             Semaphore::new(client, path, permits).identity(holder).try_acquire(limit).await

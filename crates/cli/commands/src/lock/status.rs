@@ -15,15 +15,18 @@ pub(super) async fn print(client: &Client, path: &str, output: Output) -> Result
     if contenders.is_empty() && !output.is_json {
         output.note(&format!("{path} is free"));
     }
-    contenders.iter().try_for_each(|it| output.result(contender_text(it), &contender_json(it)))
+    contenders.iter().try_for_each(|contender| {
+        output.result(contender_text(contender), &contender_json(contender))
+    })
 }
 
 /// It goes on past what it may not read, and fails at the end.
 pub(super) async fn print_list(client: &Client, root: &str, output: Output) -> Result<(), Failure> {
     // Permits mean nothing without their semaphore.
-    let root = root.strip_suffix("/leases").filter(|it| !it.is_empty()).unwrap_or(root);
+    let root = root.strip_suffix("/leases").filter(|parent| !parent.is_empty()).unwrap_or(root);
     client.sync(root).await?;
-    let (mut walk, mut refused) = (Walk::names(client, client.reading(), root), None);
+    let mut walk = Walk::names(client, client.reading(), root);
+    let mut refused = None;
     loop {
         let node = match walk.next().await {
             Ok(Some(node)) => node,
@@ -46,9 +49,9 @@ pub(super) async fn print_list(client: &Client, root: &str, output: Output) -> R
             contenders => {
                 let mut contenders = contenders?;
                 // Other sequential nodes may have such names, as `block-0000000001` does.
-                contenders.retain(|it| it.session.0 != 0);
+                contenders.retain(|contender| contender.session.0 != 0);
                 // The two children of a semaphore are parts of it, and no locks of their own.
-                if contenders.iter().any(|it| it.kind == LockKind::Permit) {
+                if contenders.iter().any(|contender| contender.kind == LockKind::Permit) {
                     walk.skip_children();
                 }
                 print_lock(&node.path, &contenders, output)?;
@@ -62,8 +65,9 @@ pub(super) async fn print_list(client: &Client, root: &str, output: Output) -> R
 
 fn print_lock(path: &str, contenders: &[Contender], output: Output) -> Result<(), Failure> {
     let Some(first) = contenders.first() else { return Ok(()) };
-    let holders = contenders.iter().filter(|it| it.is_holder).count();
-    let (kind, waiters) = (kind(first), contenders.len() - holders);
+    let holders = contenders.iter().filter(|contender| contender.is_holder).count();
+    let kind = kind(first);
+    let waiters = contenders.len() - holders;
     let text = format!("{path} {kind} holders={holders} waiters={waiters} since={}", since(first));
     let all: Vec<_> = contenders.iter().map(contender_json).collect();
     let json = json!({
@@ -74,12 +78,15 @@ fn print_lock(path: &str, contenders: &[Contender], output: Output) -> Result<()
 
 fn contender_text(contender: &Contender) -> String {
     let Contender { token, identity, .. } = contender;
-    let (role, kind, since) = (role(contender), kind(contender), since(contender));
+    let role = role(contender);
+    let kind = kind(contender);
+    let since = since(contender);
     let session = contender.session.0;
     let line = format!("{role} {kind} since={since} session=0x{session:x} token={token}");
-    match identity.is_empty() {
-        true => line,
-        false => format!("{line} {}={}", identity_key(contender), escape_controls(identity)),
+    if identity.is_empty() {
+        line
+    } else {
+        format!("{line} {}={}", identity_key(contender), escape_controls(identity))
     }
 }
 

@@ -30,7 +30,8 @@ pub(super) struct Apply {
 impl Apply {
     pub async fn run(&self, ensemble: &mut Ensemble, output: Output) -> Outcome {
         let wanted = self.wanted()?;
-        let (mut is_changed, mut is_agreed) = (false, self.yes || self.is_chart_hook());
+        let mut is_changed = false;
+        let mut is_agreed = self.yes || self.is_chart_hook();
         loop {
             let list = match self.confirmed_list(ensemble).await {
                 Ok(list) => list,
@@ -80,9 +81,10 @@ impl Apply {
     }
 
     fn quoting_hint(&self) -> &'static str {
-        match self.lines.last().is_some_and(|line| line.contains(':') && !line.contains(';')) {
-            true => " (a shell ends the command at a semicolon: put each server in quotes)",
-            false => "",
+        if self.lines.last().is_some_and(|line| line.contains(':') && !line.contains(';')) {
+            " (a shell ends the command at a semicolon: put each server in quotes)"
+        } else {
+            ""
         }
     }
 
@@ -93,14 +95,18 @@ impl Apply {
                 return Err(Failure::new(format!("{line:?} has no id; write server.ID={line}")));
             }
             let new = NewServer::parse(&[line.to_owned()], &[])?;
-            if wanted.iter().any(|it| it.id == new.id || it.peer_address == new.peer_address) {
+            if wanted
+                .iter()
+                .any(|other| other.id == new.id || other.peer_address == new.peer_address)
+            {
                 return Err(Failure::new(format!("{line:?} repeats an id or an address")));
             }
             wanted.push(new);
         }
-        match wanted.iter().any(|server| !server.stays_observer) {
-            true => Ok(wanted),
-            false => Err(Failure::new("the list has no voter")),
+        if wanted.iter().any(|server| !server.stays_observer) {
+            Ok(wanted)
+        } else {
+            Err(Failure::new("the list has no voter"))
         }
     }
 
@@ -109,9 +115,10 @@ impl Apply {
         let list = ensemble.newest_list().await?;
         let has_run = list.version() != UNCONFIRMED || !list.reconfig_enabled || list.standalone;
         // Having nothing to remove must not block the repair of an ensemble without a quorum.
-        match has_run && (list.leader.is_some() || self.remove_only || list.standalone) {
-            true => Ok(list),
-            false => Err(Failure::new("the servers have not elected a leader")),
+        if has_run && (list.leader.is_some() || self.remove_only || list.standalone) {
+            Ok(list)
+        } else {
+            Err(Failure::new("the servers have not elected a leader"))
         }
     }
 }
@@ -137,7 +144,8 @@ fn plan(wanted: &[NewServer], list: &List, remove_only: bool) -> Option<(String,
 fn next(wanted: &[NewServer], list: &List, remove_only: bool) -> Option<Change> {
     let is_unwanted = |member: &&Member| wanted.iter().all(|new| new.id != member.id);
     let unwanted = list.members.iter().filter(is_unwanted);
-    let leaving = unwanted.min_by_key(|it| (it.is_up(), Some(it.id) == list.leader, -it.id));
+    let leaving =
+        unwanted.min_by_key(|member| (member.is_up(), Some(member.id) == list.leader, -member.id));
     let is_missing = |new: &&NewServer| {
         list.member(new.id).is_none_or(|listed| {
             listed.peer_address() != new.peer_address || !listed.voter && !new.stays_observer

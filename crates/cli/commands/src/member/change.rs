@@ -43,7 +43,7 @@ impl Change {
         if !list.reconfig_enabled && self.next(&list, false)? != Step::Done {
             let steps = instructions::manual_steps(self, &list);
             let numbered: Vec<_> =
-                (1..).zip(&steps).map(|(at, it)| format!("{at}. {it}")).collect();
+                (1..).zip(&steps).map(|(at, step)| format!("{at}. {step}")).collect();
             // The failure must be reported even if nobody reads the steps.
             let _ =
                 output.result(numbered.join("\n"), &json!({ "changed": false, "steps": steps }));
@@ -67,7 +67,8 @@ impl Change {
         output: Output,
         mut explains_start: bool,
     ) -> Result<(List, bool), Failure> {
-        let (mut is_changed, mut is_unlisted) = (false, false);
+        let mut is_changed = false;
+        let mut is_unlisted = false;
         let mut has_tried_transfer = false;
         loop {
             let list = ensemble.list().await?;
@@ -85,8 +86,9 @@ impl Change {
             };
             let new = self.joining.as_ref();
             let is_absent = |new: &NewServer| {
-                list.member(new.id)
-                    .is_some_and(|it| it.version.is_none() && !it.voter && it.role != Role::Looking)
+                list.member(new.id).is_some_and(|member| {
+                    member.version.is_none() && !member.voter && member.role != Role::Looking
+                })
             };
             match step {
                 Step::Done => return Ok((list, is_changed)),
@@ -129,8 +131,11 @@ impl Change {
 
     fn next(&self, list: &List, is_unlisted: bool) -> Result<Step, Failure> {
         let leaving = self.other_leaving(list);
-        let stay: Vec<&Member> =
-            list.members.iter().filter(|it| it.voter && Some(it.id) != self.leaving).collect();
+        let stay: Vec<&Member> = list
+            .members
+            .iter()
+            .filter(|member| member.voter && Some(member.id) != self.leaving)
+            .collect();
         let finish = if leaving.is_some() && leaving == list.leader {
             Step::TransferLeader
         } else {
@@ -149,7 +154,8 @@ impl Change {
             Some(listed) => listed,
         };
         if listed.peer_address() != new.peer_address {
-            let (id, address) = (new.id, listed.peer_address());
+            let id = new.id;
+            let address = listed.peer_address();
             return match self.leaving == Some(id) {
                 false => Err(Failure::new(format!(
                     "server {id} exists at {address}; choose another id, or use `member replace`"
@@ -198,7 +204,8 @@ pub(super) fn print_summary(
     left: Option<i64>,
     output: Output,
 ) -> Outcome {
-    let voters: Vec<i64> = list.members.iter().filter(|it| it.voter).map(|it| it.id).collect();
+    let voters: Vec<i64> =
+        list.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let summary = if is_changed { "Done" } else { "Nothing to do" };
     let mut text = format!("{summary}. The voters are {}", join(voters.iter()));
     if let Some(id) = left.filter(|id| is_changed && list.member(*id).is_none()) {
@@ -211,8 +218,10 @@ pub(super) fn print_summary(
 
 /// Whether these voters and `new` running ones have a quorum.
 fn check_quorum(voters: &[&Member], new: usize) -> Result<(), Failure> {
-    let down: Vec<i64> = voters.iter().filter(|it| !it.is_up()).map(|it| it.id).collect();
-    let (count, up) = (voters.len() + new, voters.len() + new - down.len());
+    let down: Vec<i64> =
+        voters.iter().filter(|member| !member.is_up()).map(|member| member.id).collect();
+    let count = voters.len() + new;
+    let up = voters.len() + new - down.len();
     match count {
         0 => Err(Failure::new("refused: no voter would remain, so there would be no quorum")),
         _ if 2 * up > count => Ok(()),

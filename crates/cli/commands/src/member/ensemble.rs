@@ -28,7 +28,8 @@ pub(super) struct Ensemble {
 impl Ensemble {
     pub async fn open(target: &Target, timeout: Duration, output: Output) -> Result<Self, Failure> {
         let client = target.admin().await?.or_by_address();
-        let (servers, began) = (client.urls().to_vec(), Instant::now());
+        let servers = client.urls().to_vec();
+        let began = Instant::now();
         let name = servers.iter().map(Url::authority).collect::<Vec<_>>().join(",");
         Ok(Ensemble {
             name,
@@ -56,11 +57,13 @@ impl Ensemble {
     /// Asks all servers. The serving one with the newest list is asked first from then on.
     pub async fn newest_list(&mut self) -> Result<List, Failure> {
         let ask = |server: &Url| {
-            let (client, server) = (self.client.clone(), server.clone());
+            let client = self.client.clone();
+            let server = server.clone();
             tokio::spawn(async move { list_of(&client, &server).await })
         };
         let asking: Vec<_> = self.servers.iter().map(ask).collect();
-        let (mut lists, mut last) = (Vec::new(), Failure::new("no server has answered"));
+        let mut lists = Vec::new();
+        let mut last = Failure::new("no server has answered");
         for (at, answer) in asking.into_iter().enumerate() {
             match answer.await {
                 Ok(Ok(list)) => lists.push((at, list)),

@@ -9,7 +9,8 @@ use super::new_server::NewServer;
 /// Prints the configuration of a server that is listed as an observer and does not run yet.
 pub(super) fn print_start(new: &NewServer, list: &List, output: Output) -> Result<(), Failure> {
     let line = |id, address: &str| escape_controls(&format!("server.{id}={address}"));
-    let servers = list.members.iter().filter_map(|it| Some(line(it.id, it.address.as_ref()?)));
+    let servers =
+        list.members.iter().filter_map(|member| Some(line(member.id, member.address.as_ref()?)));
     let servers: Vec<String> = servers.collect();
     let settings = [
         format!("tickTime={}", list.tick_time),
@@ -30,9 +31,10 @@ pub(super) fn print_start(new: &NewServer, list: &List, output: Output) -> Resul
         settings.join(" "),
     );
     // Standard output is one JSON document.
-    match output.is_json {
-        true => output.note(&text),
-        false => output.result(text, &serde_json::Value::Null)?,
+    if output.is_json {
+        output.note(&text);
+    } else {
+        output.result(text, &serde_json::Value::Null)?;
     }
     Ok(())
 }
@@ -56,7 +58,8 @@ pub(super) fn manual_steps(change: &Change, list: &List) -> Vec<String> {
     let reused_id = change.leaving.filter(|id| Some(*id) == new_id);
     let mut steps = Vec::from_iter(reused_id.map(stop));
     if let Some(new) = &change.joining {
-        let (id, line) = (new.id, new.line(!new.stays_observer));
+        let id = new.id;
+        let line = new.line(!new.stays_observer);
         steps.push(format!("Put the line {line} into zoo.cfg on every server"));
         steps.push(format!(
             "On the new host, write {id} to myid in an empty dataDir, start the server with the same \

@@ -12,7 +12,10 @@ pub(super) fn print(list: &List, output: Output) -> Outcome {
 
 pub(crate) fn note_problems(list: &List, output: Output) {
     for member in list.members.iter().filter(|_| !output.is_json) {
-        member.problem.iter().for_each(|it| output.note(&format!("server {}: {it}", member.id)));
+        member
+            .problem
+            .iter()
+            .for_each(|problem| output.note(&format!("server {}: {problem}", member.id)));
     }
 }
 

@@ -115,9 +115,10 @@ impl OnlineAction {
             Self::List => return list::print(&ensemble.list().await?, output),
             Self::TransferLeader { id } => {
                 let (previous, leader) = ensemble.transfer_leader(id).await?;
-                let text = match previous == leader {
-                    true => format!("Server {leader} is the leader already"),
-                    false => format!("Server {leader} has taken over from server {previous}"),
+                let text = if previous == leader {
+                    format!("Server {leader} is the leader already")
+                } else {
+                    format!("Server {leader} has taken over from server {previous}")
                 };
                 output.result(text, &json!({ "leader": leader, "previous": previous }))?;
                 return Ok(0);

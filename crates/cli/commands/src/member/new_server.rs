@@ -60,14 +60,14 @@ impl NewServer {
     /// No step takes the vote from a server that stays.
     pub fn check_role(&self, list: &List) -> Result<(), Failure> {
         let is_same = |listed: &Member| listed.voter && listed.peer_address() == self.peer_address;
-        match self.stays_observer && list.member(self.id).is_some_and(is_same) {
-            false => Ok(()),
-            true => Err(Failure::new(format!(
+        if self.stays_observer && list.member(self.id).is_some_and(is_same) {
+            return Err(Failure::new(format!(
                 "server {0} is a voter; to make it an observer, run `member remove {0}` and then \
                  `member add --observer`",
                 self.id
-            ))),
+            )));
         }
+        Ok(())
     }
 
     /// Its line in the server list.

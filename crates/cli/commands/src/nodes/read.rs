@@ -63,7 +63,8 @@ pub struct List {
 
 impl List {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
-        let (path, failed) = (&self.path, |error| explain(error, &self.path, ""));
+        let path = &self.path;
+        let failed = |error| explain(error, &self.path, "");
         with_client(&self.target, output, async |client| {
             catch_up(client, path).await?;
             if self.recursive {

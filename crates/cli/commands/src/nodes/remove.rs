@@ -65,7 +65,8 @@ impl Args {
             if !self.dry_run
                 && let Err(error) = deletion.delete(&paths).await
             {
-                let (mut failure, deleted) = (Failure::from(error), deletion.deleted);
+                let mut failure = Failure::from(error);
+                let deleted = deletion.deleted;
                 failure.message += &format!(". {deleted} of {} nodes are deleted", paths.len());
                 return Err(failure);
             }
@@ -87,7 +88,8 @@ impl Args {
         servers: &str,
         output: Output,
     ) -> Result<(), Failure> {
-        let (path, count) = (&self.path, paths.len());
+        let path = &self.path;
+        let count = paths.len();
         if self.dry_run {
             let print =
                 |path: &String| output.result(escape_controls(path), &json!({ "path": path }));

@@ -65,7 +65,8 @@ pub struct Set {
 
 impl Set {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
-        let (path, value) = (&self.path, self.value.read()?.unwrap_or_default());
+        let path = &self.path;
+        let value = self.value.read()?.unwrap_or_default();
         with_client(&self.target, output, async |client| {
             if let Some(file) = &self.value.file {
                 check_piped_value(client, path, file, &value).await.map_err(Failure::new)?;
@@ -73,11 +74,10 @@ impl Set {
             let advice = "; `oxkeeper create` makes it";
             let stat = client.set(path, &value, self.version).await;
             let stat = stat.map_err(|error| explain_write(error, path, value.len(), advice))?;
-            match output.is_json {
-                true => {
-                    output.result("", &json!({ "path": path, "stat": subtree::stat_json(&stat) }))
-                }
-                false => Ok(()),
+            if output.is_json {
+                output.result("", &json!({ "path": path, "stat": subtree::stat_json(&stat) }))
+            } else {
+                Ok(())
             }
         })
         .await
@@ -124,7 +124,8 @@ impl Create {
         } else {
             lenient_znode_path(&self.path).map_err(Failure::invalid)?
         };
-        let (value, acl) = (self.value.read()?, self.acl()?);
+        let value = self.value.read()?;
+        let acl = self.acl()?;
         let mode = match (self.sequential, self.container) {
             (true, _) => CreateMode::PersistentSequential,
             (_, true) => CreateMode::Container,
@@ -176,9 +177,10 @@ impl Create {
                 "a digest ACL holds a hash, not the password; use --acl auth::cdrwa with --auth",
             ));
         }
-        match self.acl.is_empty() {
-            true => Ok(AclList::open()),
-            false => subtree::parse_acl(&self.acl).ok_or_else(invalid),
+        if self.acl.is_empty() {
+            Ok(AclList::open())
+        } else {
+            subtree::parse_acl(&self.acl).ok_or_else(invalid)
         }
     }
 }

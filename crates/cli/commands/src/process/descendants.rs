@@ -74,7 +74,9 @@ pub(super) fn may_have_group(found: &[Process], group: Pid) -> bool {
 fn parse(id: Pid, stat: &[u8]) -> Option<(Pid, Process)> {
     let after_name = stat.rsplit(|byte| *byte == b')').next()?;
     let mut fields = str::from_utf8(after_name).ok()?.split_ascii_whitespace();
-    let (state, parent, group) = (fields.next()?, pid(fields.next()?)?, pid(fields.next()?)?);
+    let state = fields.next()?;
+    let parent = pid(fields.next()?)?;
+    let group = pid(fields.next()?)?;
     Some((parent, Process { id, group, is_zombie: state == "Z" }))
 }
 

@@ -52,7 +52,8 @@ pub(super) struct Deadline(Duration);
 
 impl From<Instant> for Deadline {
     fn from(instant: Instant) -> Self {
-        let (clock, now) = (monotonic(), Instant::now());
+        let clock = monotonic();
+        let now = Instant::now();
         let overdue = now.saturating_duration_since(instant);
         Deadline((clock + instant.saturating_duration_since(now)).saturating_sub(overdue))
     }
@@ -60,7 +61,8 @@ impl From<Instant> for Deadline {
 
 impl From<Deadline> for Instant {
     fn from(Deadline(deadline): Deadline) -> Self {
-        let (now, clock) = (Instant::now(), monotonic());
+        let now = Instant::now();
+        let clock = monotonic();
         let ahead = now + deadline.saturating_sub(clock);
         ahead.checked_sub(clock.saturating_sub(deadline)).unwrap_or(now)
     }

@@ -106,7 +106,9 @@ fn keep_exit_statuses() -> io::Result<()> {
 }
 
 fn start_threads(socket: &UnixStream, command: Pid, sender: &Sender<Event>) -> io::Result<()> {
-    let (socket, requests, statuses) = (socket.try_clone()?, sender.clone(), sender.clone());
+    let socket = socket.try_clone()?;
+    let requests = sender.clone();
+    let statuses = sender.clone();
     thread::Builder::new().spawn(move || {
         while let Ok(request) = protocol::receive(&socket) {
             let _ = requests.send(Event::Request(request));
@@ -255,7 +257,8 @@ impl Job<'_> {
     /// Decides about the descendants, which still rely on the lock.
     fn on_exit(&mut self, status: WaitStatus) {
         let now = Instant::now();
-        (self.status, self.wants_terminal) = (Some(status), false);
+        self.status = Some(status);
+        self.wants_terminal = false;
         self.return_terminal();
         if self.was_stopped || self.is_left_running() || self.is_empty() {
             return;
@@ -273,7 +276,8 @@ impl Job<'_> {
             None if killer.is_none() && self.policy.background == Background::Await => {}
             None => {
                 // The terminal sends these past `oxkeeper`.
-                let from_terminal = [Signal::SIGINT, Signal::SIGHUP].map(|it| Some(it as i32));
+                let from_terminal =
+                    [Signal::SIGINT, Signal::SIGHUP].map(|signal| Some(signal as i32));
                 let default = (!from_terminal.contains(&killer)).then_some(DEFAULT_GRACE);
                 let start = if killer.is_none() { now + WAIT_NOTICE } else { now };
                 self.terminate_at = Some(start);
@@ -290,9 +294,10 @@ impl Job<'_> {
     }
 
     fn is_empty(&self) -> bool {
-        match self.is_reaper {
-            true => has_no_children(),
-            false => killpg(self.group, None) == Err(Errno::ESRCH),
+        if self.is_reaper {
+            has_no_children()
+        } else {
+            killpg(self.group, None) == Err(Errno::ESRCH)
         }
     }
 

@@ -90,7 +90,8 @@ impl Signals {
 
     fn of(signals: &[nix::sys::signal::Signal]) -> Result<Self, Failure> {
         let ignored = Ignored::read();
-        let wanted = signals.iter().filter(|it| **it != SIGHUP || !ignored.contains(SIGHUP));
+        let wanted =
+            signals.iter().filter(|signal| **signal != SIGHUP || !ignored.contains(SIGHUP));
         let streams = wanted.map(|&signal| {
             Ok((Signal(signal), tokio_signal::signal(SignalKind::from_raw(signal as i32))?))
         });
@@ -156,7 +157,8 @@ pub(super) fn has_no_children() -> bool {
 }
 
 pub(super) fn running(processes: &[Process]) -> Processes {
-    let ids = processes.iter().filter(|it| !it.is_zombie).map(|it| it.id.as_raw());
+    let ids =
+        processes.iter().filter(|process| !process.is_zombie).map(|process| process.id.as_raw());
     Processes { count: ids.clone().count(), ids: ids.take(IDS_MAX).collect() }
 }
 
@@ -318,7 +320,8 @@ impl Child {
     /// Returns the processes that it has found.
     fn kill(&self) -> Processes {
         let mut found = descendants::list(&self.strangers);
-        if let Some(group) = self.group.filter(|it| descendants::may_have_group(&found, *it)) {
+        if let Some(group) = self.group.filter(|group| descendants::may_have_group(&found, *group))
+        {
             let _ = killpg(group, SIGKILL);
         }
         found.retain(|process| process.id != self.supervisor);

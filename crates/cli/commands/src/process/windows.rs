@@ -142,7 +142,11 @@ pub(super) fn kill_tree(pid: u32) {
 fn taskkill(pid: u32) -> bool {
     let mut taskkill = Command::new("taskkill");
     taskkill.args(["/T", "/F", "/PID", &pid.to_string()]);
-    taskkill.stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok_and(|it| it.success())
+    taskkill
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .status()
+        .is_ok_and(|status| status.success())
 }
 
 pub(super) fn exit_code(status: ExitStatus) -> u8 {

@@ -26,10 +26,11 @@ impl Args {
         let target = if target.prefers_admin() { target.for_history() } else { target };
         let name = target.name();
         let list = list_of(&target, output).await?;
-        let (has_quorum, may_fail) = (has_quorum(&list), may_fail(&list));
+        let has_quorum = has_quorum(&list);
+        let may_fail = may_fail(&list);
         let voters = list.members.iter().filter(|member| member.voter);
-        let (all, up) =
-            (voters.clone().count(), voters.filter(|member| is_serving(member)).count());
+        let all = voters.clone().count();
+        let up = voters.filter(|member| is_serving(member)).count();
         let state = match (has_quorum, list.leader) {
             // Without a quorum, a client port does not tell the server list.
             (false, _) if list.tick_time == 0 && up == 0 => {
@@ -89,20 +90,21 @@ fn is_serving(member: &Member) -> bool {
 /// A leader that has just lost its followers still calls itself one.
 fn has_quorum(list: &List) -> bool {
     let voters = list.members.iter().filter(|member| member.voter);
-    let (all, up) = (voters.clone().count(), voters.filter(|member| member.is_up()).count());
-    match list.standalone {
-        true => list.members.iter().any(is_serving),
-        false => {
-            (list.leader.is_some() || list.members.iter().any(is_serving))
-                && (2 * up > all || list.has_special_quorum)
-        }
+    let all = voters.clone().count();
+    let up = voters.filter(|member| member.is_up()).count();
+    if list.standalone {
+        list.members.iter().any(is_serving)
+    } else {
+        (list.leader.is_some() || list.members.iter().any(is_serving))
+            && (2 * up > all || list.has_special_quorum)
     }
 }
 
 /// `None` if a quorum is not a simple majority, or a voter's state is unknown.
 fn may_fail(list: &List) -> Option<usize> {
     let voters = list.members.iter().filter(|member| member.voter);
-    let (all, up) = (voters.clone().count(), voters.filter(|member| is_serving(member)).count());
+    let all = voters.clone().count();
+    let up = voters.filter(|member| is_serving(member)).count();
     let is_known = list.members.iter().all(|member| !member.voter || member.role != Role::Unknown);
     (is_known && !list.has_special_quorum).then(|| up.saturating_sub(all / 2 + 1))
 }

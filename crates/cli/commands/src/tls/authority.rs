@@ -46,18 +46,20 @@ impl Authority {
     }
 
     pub fn open(dir: &Path) -> Result<Self, Failure> {
-        let (key_path, path) = (dir.join(AUTHORITY_KEY), dir.join(AUTHORITY));
+        let key_path = dir.join(AUTHORITY_KEY);
+        let path = dir.join(AUTHORITY);
         if key_path.try_exists().is_ok_and(|exists| !exists) {
             return Err(Failure::invalid(format!(
                 "there is no {}; name the directory that `oxkeeper tls init` has written",
                 key_path.display()
             )));
         }
-        let (key, trusted) = (files::key(&key_path)?, files::read(&path)?);
+        let key = files::key(&key_path)?;
+        let trusted = files::read(&path)?;
         let certificates = files::certificates(&path)?;
         let parsed = certificates.iter().filter_map(|der| files::parse(der));
-        let is_own = |it: &X509Certificate<'_>| {
-            has_key(it, &key) && common_name(it.subject()) == Some(&name(&key))
+        let is_own = |certificate: &X509Certificate<'_>| {
+            has_key(certificate, &key) && common_name(certificate.subject()) == Some(&name(&key))
         };
         let Some(own) = parsed.into_iter().find(is_own) else {
             return Err(Failure::invalid(format!(

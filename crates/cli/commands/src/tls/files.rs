@@ -32,7 +32,9 @@ pub(super) fn key(path: &Path) -> Result<KeyPair, Failure> {
 /// At least one.
 pub(super) fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Failure> {
     let trusted = StoreKind::Pem.trusted(&read(path)?, "");
-    trusted.map(|it| it.certificates).map_err(|problem| damaged(path, &problem.to_string()))
+    trusted
+        .map(|trusted| trusted.certificates)
+        .map_err(|problem| damaged(path, &problem.to_string()))
 }
 
 pub(super) fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
@@ -45,13 +47,13 @@ fn damaged(path: &Path, why: &str) -> Failure {
 
 /// Fails if the file exists.
 pub(super) fn create(path: &Path, content: &[u8], access: Access) -> Result<(), Failure> {
-    let written = staged(path, content, access).and_then(|it| Ok(it.persist_noclobber(path)?));
+    let written = staged(path, content, access).and_then(|file| Ok(file.persist_noclobber(path)?));
     written.and_then(|_| sync_parent(path)).map_err(|error| Failure::file("write", path, &error))
 }
 
 /// Replaces a file that everybody may read.
 pub(super) fn replace(path: &Path, content: &[u8]) -> Result<(), Failure> {
-    let written = staged(path, content, Access::All).and_then(|it| Ok(it.persist(path)?));
+    let written = staged(path, content, Access::All).and_then(|file| Ok(file.persist(path)?));
     written.and_then(|_| sync_parent(path)).map_err(|error| Failure::file("write", path, &error))
 }
 

@@ -177,7 +177,8 @@ impl Args {
 impl Holders {
     fn list(&self) -> Result<Vec<Holder>, Failure> {
         let servers = self.hosts.iter().map(|host| Holder::server(host, &self.also));
-        let all: Vec<_> = servers.chain(self.clients.iter().map(|it| Holder::client(it))).collect();
+        let all: Vec<_> =
+            servers.chain(self.clients.iter().map(|name| Holder::client(name))).collect();
         for (at, Holder { folder, .. }) in all.iter().enumerate() {
             // Some file systems ignore case.
             if all[..at].iter().any(|other| other.folder.eq_ignore_ascii_case(folder)) {
@@ -198,14 +199,16 @@ impl Consent {
         if self.yes || replaced.is_empty() {
             return Ok(());
         }
-        let (names, dir) = (replaced.join(", "), dir.display());
+        let names = replaced.join(", ");
+        let dir = dir.display();
         prompt::confirm(&format!("This replaces the certificates of {names} in {dir}")).await
     }
 }
 
 fn init(dir: &Path, holders: &[Holder], valid: Duration) -> Result<Authority, Failure> {
     let folders = holders.iter().map(|holder| &*holder.folder);
-    let mut paths = [AUTHORITY_KEY, AUTHORITY].into_iter().chain(folders).map(|it| dir.join(it));
+    let mut paths =
+        [AUTHORITY_KEY, AUTHORITY].into_iter().chain(folders).map(|name| dir.join(name));
     if let Some(path) = paths.find(|path| fs::symlink_metadata(path).is_ok()) {
         let text = format!(
             "{} exists, and init replaces nothing. Add certificates with `oxkeeper tls issue`, or \
@@ -219,7 +222,8 @@ fn init(dir: &Path, holders: &[Holder], valid: Duration) -> Result<Authority, Fa
 }
 
 fn report_authority(authority: &Authority, output: Output) -> Result<(), Failure> {
-    let (key, expires) = (authority.dir.join(AUTHORITY_KEY), time_text(authority.expiry_s * 1000));
+    let key = authority.dir.join(AUTHORITY_KEY);
+    let expires = time_text(authority.expiry_s * 1000);
     let text = format!(
         "Created an authority, valid until {}\n  keep it secret, and off the servers: {}",
         &expires[..10],
@@ -254,9 +258,10 @@ fn renew(authority: &Authority, names: &[String]) -> Result<Vec<Step>, Failure> 
     let mut chosen = Vec::new();
     for name in names.iter().flat_map(|names| names.split(',')) {
         let as_host = Host::parse(name).map(|host| host.folder()).unwrap_or_default();
-        let Some(folder) = folders.iter().find(|it| **it == name || **it == as_host) else {
+        let Some(folder) = folders.iter().find(|folder| **folder == name || **folder == as_host)
+        else {
             let similar = closest_name(name, folders.iter().map(String::as_str));
-            let advice = similar.map_or_else(add, |it| format!("did you mean {it}?"));
+            let advice = similar.map_or_else(add, |similar| format!("did you mean {similar}?"));
             return Err(missing(&format!(" for {name}"), advice));
         };
         chosen.push(folder.clone());
@@ -271,6 +276,6 @@ fn renew(authority: &Authority, names: &[String]) -> Result<Vec<Step>, Failure> 
 /// Other tools count days and the other commands seconds, so a bare number is refused. So is `6m`,
 /// which is minutes.
 fn validity(text: &str) -> Result<Duration, String> {
-    let valid = duration_with_unit(text).ok().filter(|it| it.as_secs() >= 3600);
+    let valid = duration_with_unit(text).ok().filter(|valid| valid.as_secs() >= 3600);
     valid.ok_or_else(|| "expected one hour to 136 years, with a unit, such as 90d or 2y".to_owned())
 }

@@ -14,11 +14,12 @@ pub(super) struct Host(pub String);
 impl Host {
     pub fn parse(text: &str) -> Result<Self, String> {
         let text = text.trim();
-        let bare = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
+        let bare = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(text);
         if let Ok(address) = bare.parse::<IpAddr>() {
-            return match address.is_unspecified() {
-                true => Err("give the address at which the others reach this server".to_owned()),
-                false => Ok(Host(address.to_canonical().to_string())),
+            return if address.is_unspecified() {
+                Err("give the address at which the others reach this server".to_owned())
+            } else {
+                Ok(Host(address.to_canonical().to_string()))
             };
         }
         let name = text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase();
@@ -55,17 +56,18 @@ pub(super) fn client(text: &str) -> Result<String, String> {
     let is_valid = text.len() <= 64
         && text.starts_with(|c: char| c.is_ascii_alphanumeric())
         && text.chars().all(|c| c.is_ascii_alphanumeric() || "._-@".contains(c));
-    match is_valid {
-        true => unreserved(text.to_owned()),
-        false => Err("use up to 64 ASCII letters, digits, and . _ - @".to_owned()),
+    if is_valid {
+        unreserved(text.to_owned())
+    } else {
+        Err("use up to 64 ASCII letters, digits, and . _ - @".to_owned())
     }
 }
 
 fn unreserved(name: String) -> Result<String, String> {
-    match [AUTHORITY, AUTHORITY_KEY].iter().any(|file| name.eq_ignore_ascii_case(file)) {
-        true => Err("that is a file of the authority; choose another name".to_owned()),
-        false => Ok(name),
+    if [AUTHORITY, AUTHORITY_KEY].iter().any(|file| name.eq_ignore_ascii_case(file)) {
+        return Err("that is a file of the authority; choose another name".to_owned());
     }
+    Ok(name)
 }
 
 #[cfg(test)]

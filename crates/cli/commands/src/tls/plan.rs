@@ -66,8 +66,8 @@ impl Step {
             return files::replace(&self.path.join(CERTIFICATE), certificate.as_bytes());
         }
         let key = KeyPair::generate().map_err(cannot_sign)?;
-        let (certificate, key) =
-            (authority.sign(&self.holder, &key, expiry_s)?, key.serialize_pem());
+        let certificate = authority.sign(&self.holder, &key, expiry_s)?;
+        let key = key.serialize_pem();
         let content = [
             (KEY, key.as_bytes(), Access::Owner),
             (CERTIFICATE, certificate.as_bytes(), Access::All),
@@ -77,9 +77,11 @@ impl Step {
     }
 
     pub fn report(&self, expiry_s: i64, is_dry_run: bool, output: Output) -> Result<(), Failure> {
-        let (holder, dir) = (&self.holder, self.path.display().to_string());
+        let holder = &self.holder;
+        let dir = self.path.display().to_string();
         let hosts: Vec<&str> = holder.hosts.iter().map(|host| &*host.0).collect();
-        let (subject, expires) = (format!("CN={}", holder.common_name), time_text(expiry_s * 1000));
+        let subject = format!("CN={}", holder.common_name);
+        let expires = time_text(expiry_s * 1000);
         let value = config::escape_non_ascii(&dir.replace('\\', "\\\\"));
         let line = holder.is_server().then(|| format!("{SETTING}={value}"));
         let is_replaced = self.kept_key.is_some();

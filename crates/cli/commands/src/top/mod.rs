@@ -87,7 +87,7 @@ impl Args {
             None => self
                 .ask_first(&mut ensemble)
                 .await
-                .and_then(|it| self.print(&it, output))
+                .and_then(|answers| self.print(&answers, output))
                 .map(|()| 0),
         };
         ensemble.close().await;
@@ -107,11 +107,12 @@ impl Args {
     async fn show(&self, ensemble: &mut Ensemble) -> Result<Infallible, Failure> {
         let mut answers = self.ask_first(ensemble).await?;
         let failed = |error| Failure::new(format!("cannot use the terminal: {error}; pass --once"));
-        let (mut screen, mut view) =
-            (Screen::open().map_err(failed)?, View::new(Some(self.sort).filter(|_| !self.slow)));
+        let mut screen = Screen::open().map_err(failed)?;
+        let mut view = View::new(Some(self.sort).filter(|_| !self.slow));
         let mut pause = self.interval;
         loop {
-            let (query, delay) = (self.query(view.sort.unwrap_or(self.sort)), pause);
+            let query = self.query(view.sort.unwrap_or(self.sort));
+            let delay = pause;
             let mut next = pin!(async {
                 sleep(delay).await;
                 ensemble.ask(&query).await
@@ -158,9 +159,10 @@ impl Args {
     }
 
     fn lists(&self, answers: &[Answer], sort: Sort, rows: usize) -> Vec<table::List> {
-        match self.slow {
-            true => slow::lists(answers, rows).into(),
-            false => table::lists(answers, &summary(answers, sort, ROWS_MAX).0, rows).into(),
+        if self.slow {
+            slow::lists(answers, rows).into()
+        } else {
+            table::lists(answers, &summary(answers, sort, ROWS_MAX).0, rows).into()
         }
     }
 

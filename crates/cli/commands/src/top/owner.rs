@@ -25,7 +25,8 @@ pub(super) async fn print(
     };
     let (text, mut json) = match client {
         Some(client) => {
-            let identities = client.identities.iter().map(|it| format!(" identity={it}"));
+            let identities =
+                client.identities.iter().map(|identity| format!(" identity={identity}"));
             let identities: String = identities.collect();
             let text = format!("address={} server={}{identities}", endpoint(client), client.server);
             (text, json!(client))

@@ -13,7 +13,8 @@ const HEADINGS: [&str; 8] =
 pub(super) fn lists(answers: &[Answer], rows: usize) -> [List; 2] {
     let server = |answer: &Answer| {
         let threshold = answer.report.as_ref().ok().and_then(|report| {
-            let (id, threshold_ms) = (report.server, report.slow.as_ref()?.threshold_ms);
+            let id = report.server;
+            let threshold_ms = report.slow.as_ref()?.threshold_ms;
             Some(format!("server {id} at {} keeps requests from {threshold_ms} ms", answer.address))
         });
         threshold.into_iter().chain(remark(answer)).map(|line| escape_controls(&line))
@@ -44,7 +45,8 @@ fn row(request: &SlowRequest) -> String {
     let cells: String =
         [*total_ms].into_iter().chain(stages.values()).zip(HEADINGS).map(cell).collect();
     let path = path.as_ref().map(|path| format!(" {path}")).unwrap_or_default();
-    let identities: String = client.identities.iter().map(|it| format!(" {it}")).collect();
+    let identities: String =
+        client.identities.iter().map(|identity| format!(" {identity}")).collect();
     escape_controls(&format!(
         "{cells} {kind}{path}{} from {}{identities} session {} on {} at {}",
         if *answered { "" } else { " (unanswered)" },
@@ -57,22 +59,26 @@ fn row(request: &SlowRequest) -> String {
 
 /// Fails unless every server that reported `before` has taken the threshold.
 pub(super) fn require_confirmed(before: &[Answer], answers: &[Answer]) -> Result<(), Failure> {
-    let reason = |it: &Answer| it.report.as_ref().err().map(|why| format!("{}: {why}", it.address));
+    let reason = |answer: &Answer| {
+        answer.report.as_ref().err().map(|why| format!("{}: {why}", answer.address))
+    };
     let reasons = Vec::from_iter(answers.iter().filter_map(reason));
-    let (all, done) =
-        (before.iter().flat_map(|it| &it.report).count(), answers.len() - reasons.len());
-    match done >= all {
-        true => Ok(()),
-        false => Err(Failure::new(format!(
+    let all = before.iter().flat_map(|answer| &answer.report).count();
+    let done = answers.len() - reasons.len();
+    if done >= all {
+        Ok(())
+    } else {
+        Err(Failure::new(format!(
             "{done} of {all} servers have confirmed the threshold. {}",
             reasons.join(". ")
-        ))),
+        )))
     }
 }
 
 pub(super) fn threshold_ms(text: &str) -> Result<u32, String> {
-    let whole = duration_with_unit(text).ok().filter(|it| it.subsec_nanos() % 1_000_000 == 0);
-    let threshold_ms = whole.and_then(|it| u32::try_from(it.as_millis()).ok());
+    let whole =
+        duration_with_unit(text).ok().filter(|threshold| threshold.subsec_nanos() % 1_000_000 == 0);
+    let threshold_ms = whole.and_then(|threshold| u32::try_from(threshold.as_millis()).ok());
     threshold_ms.filter(|ms| *ms <= THRESHOLD_MAX_MS).ok_or_else(|| {
         "expected whole milliseconds with a unit, such as 50ms or 2s, up to 1h".to_owned()
     })

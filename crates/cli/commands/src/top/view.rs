@@ -118,7 +118,8 @@ fn clip(parts: &[StyledContent<String>], first: usize, width: usize) -> Line {
 
 /// How many rows each list gets of `height` lines. They take turns, and the first row needs a heading.
 fn share_rows(lists: &[List], height: usize) -> Vec<usize> {
-    let (mut counts, mut free) = (vec![0; lists.len()], height);
+    let mut counts = vec![0; lists.len()];
+    let mut free = height;
     for round in 0..height {
         for (list, count) in lists.iter().zip(&mut counts) {
             let lines = if *count == 0 { 2 } else { 1 };

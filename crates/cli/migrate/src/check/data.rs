@@ -47,7 +47,7 @@ pub(super) fn load(
         Err(error) => return vec![stop("data", error, "make it readable, and check again")],
     };
     let mut found = of_doctor(&evidence);
-    let is_explained = found.iter().any(|it| DAMAGE.contains(&it.topic));
+    let is_explained = found.iter().any(|finding| DAMAGE.contains(&finding.topic));
     let history = evidence.data.first().map(|data| &data.history);
     found.extend(match history {
         Some(history) if is_behind(history, served) => Some(stop(
@@ -93,12 +93,12 @@ fn gather(
     let deadline = Instant::now() + time;
     let evidence = once()?;
     // Java may have purged a file meanwhile, or not yet have logged what it has applied.
-    let is_doubtful = |it: &History| {
-        matches!(it, History::Refused(_))
-            || is_behind(it, served)
-            || it.contents().is_some_and(|contents| contents.digest_mismatch.is_some())
+    let is_doubtful = |history: &History| {
+        matches!(history, History::Refused(_))
+            || is_behind(history, served)
+            || history.contents().is_some_and(|contents| contents.digest_mismatch.is_some())
     };
-    if !evidence.data.iter().any(|it| is_doubtful(&it.history)) {
+    if !evidence.data.iter().any(|data| is_doubtful(&data.history)) {
         return Ok(evidence);
     }
     let mut has_noted = false;
@@ -107,7 +107,7 @@ fn gather(
         let since = SystemTime::now() - SNAPSHOT_QUIET;
         let evidence = once()?;
         // After a full sync, Java rewrites in place the snapshot that covers a gap in its logs.
-        let may_heal = evidence.data.iter().any(|it| matches!(it.history, History::Refused(_)))
+        let may_heal = evidence.data.iter().any(|data| matches!(data.history, History::Refused(_)))
             && process.is_some_and(|java| writes_snapshot(java, config, since));
         if !may_heal || Instant::now() >= deadline {
             return Ok(evidence);
@@ -164,7 +164,7 @@ pub(super) fn space(config: &Config) -> Option<Finding> {
     let needed = config.storage.preallocate_bytes.max(MIB as u64);
     let is_full = |dir: &&PathBuf| {
         let FreeSpace { free_bytes, free_files } = free_space(dir);
-        free_bytes.is_some_and(|it| it < needed) || free_files.is_some_and(|it| it < 8)
+        free_bytes.is_some_and(|free| free < needed) || free_files.is_some_and(|free| free < 8)
     };
     let dir = [&config.data_log_dir, &config.data_dir].into_iter().find(is_full)?;
     let what = format!("{} has no room for a new file of {} MiB", dir.display(), needed >> 20);
@@ -173,7 +173,8 @@ pub(super) fn space(config: &Config) -> Option<Finding> {
 
 fn memory(config: &Config, java: &Launch, tree_bytes: usize) -> Option<Finding> {
     let limit = server::memory_limit(config)?;
-    let (tree, limit_mib) = (tree_bytes.div_ceil(MIB), limit / MIB);
+    let tree = tree_bytes.div_ceil(MIB);
+    let limit_mib = limit / MIB;
     let fix = "set oxkeeper.memoryLimit in zoo.cfg, which Java ignores";
     if tree_bytes >= limit / 10 * 9 {
         let what = format!(
@@ -181,7 +182,8 @@ fn memory(config: &Config, java: &Launch, tree_bytes: usize) -> Option<Finding> 
         );
         return Some(stop("memory limit", what, fix));
     }
-    let heap = java.java_command().options.into_iter().rfind(|it| it.starts_with("-Xmx"))?;
+    let heap =
+        java.java_command().options.into_iter().rfind(|option| option.starts_with("-Xmx"))?;
     Some(change(
         "memory limit",
         format!(
@@ -222,10 +224,14 @@ pub(super) fn owners(config: &Config, own: &Launch) -> Vec<Finding> {
             )];
         }
     };
-    let (uid, gid) = (own.user.uid, own.user.gid);
+    let uid = own.user.uid;
+    let gid = own.user.gid;
     let finding = |(need, verb, fix): (Need, &str, String)| {
-        let paths: Vec<_> =
-            denied.iter().filter(|it| it.1 == need).map(|it| it.0.display().to_string()).collect();
+        let paths: Vec<_> = denied
+            .iter()
+            .filter(|denial| denial.1 == need)
+            .map(|denial| denial.0.display().to_string())
+            .collect();
         let more = paths
             .len()
             .checked_sub(NAMED_FILES_MAX)

@@ -14,7 +14,8 @@ use crate::process::{Process, is_server_jar};
 use crate::site::Site;
 
 pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch) -> Vec<Finding> {
-    let (open, mut found) = (process.open_files(), Vec::new());
+    let open = process.open_files();
+    let mut found = Vec::new();
     let restart = "restart Java, and check again";
     let is_foreign = |dir: &&Path| {
         dir.ends_with("version-2")
@@ -42,7 +43,8 @@ pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch
     }
     let class_path = class_path(java);
     if open.iter().any(|file| is_server_jar(file))
-        && class_path.is_some_and(|files| !files.iter().any(|it| is_server_jar(it) && it.exists()))
+        && class_path
+            .is_some_and(|files| !files.iter().any(|file| is_server_jar(file) && file.exists()))
     {
         let what = "ZooKeeper's jar has left Java's class path, so Java could not be started again";
         found.push(stop("rollback", what, restart));

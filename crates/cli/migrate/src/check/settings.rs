@@ -71,7 +71,7 @@ fn locale(config: &Config, java: &Launch) -> Option<Finding> {
     let of_locale = || {
         let name = ["LC_ALL", "LC_CTYPE", "LANG"]
             .iter()
-            .find_map(|name| java.variable(name).filter(|it| !it.is_empty()));
+            .find_map(|name| java.variable(name).filter(|value| !value.is_empty()));
         name.as_deref()
             .and_then(|name| name.split(['.', '@']).nth(1))
             .unwrap_or("US-ASCII")

@@ -67,7 +67,7 @@ impl Launch {
     pub fn for_oxkeeper(&self) -> io::Result<Launch> {
         let flags = self.arguments.iter().skip(1).take_while(|word| !is_main_class(word));
         let (files, flags): (Vec<_>, Vec<_>) =
-            flags.partition(|it| it.as_bytes().starts_with(b"@"));
+            flags.partition(|flag| flag.as_bytes().starts_with(b"@"));
         let mut server = self.java_command().application.into_iter();
         let class = server.find(|word| is_main_class(word)).ok_or_else(|| {
             io::Error::other("Java's argument files no longer name its main class; restore them")
@@ -76,10 +76,10 @@ impl Launch {
         // Supervisors look for the class in the process list.
         let mut arguments =
             vec![program.clone().into(), "server".into(), "--main-class".into(), class];
-        arguments.extend(flags.into_iter().filter(|it| has_effect(it)).cloned().chain(server));
+        arguments.extend(flags.into_iter().filter(|flag| has_effect(flag)).cloned().chain(server));
         let mut variables = self.without_script_variables();
         if !files.is_empty() {
-            variables.retain(|it| !it.as_bytes().starts_with(b"_JAVA_OPTIONS="));
+            variables.retain(|variable| !variable.as_bytes().starts_with(b"_JAVA_OPTIONS="));
             variables.push(self.flags_as_variable().into());
         }
         Ok(Launch { program, arguments, variables, ..self.clone() })
@@ -88,22 +88,23 @@ impl Launch {
     /// All flags, with those of argument files, in the variable that overrides the command line.
     /// There they outlast the files, and their secrets stay out of the process list.
     fn flags_as_variable(&self) -> String {
-        let flags = self.java_command().options.into_iter().filter(|it| has_effect(it.as_ref()));
+        let flags =
+            self.java_command().options.into_iter().filter(|option| has_effect(option.as_ref()));
         let quoted = flags.map(|flag| format!("'{}'", flag.replace('\'', r#"'"'"'"#)));
         let words: Vec<_> = quoted.chain(self.variable("_JAVA_OPTIONS")).collect();
         format!("_JAVA_OPTIONS={}", words.join(" "))
     }
 
     fn without_script_variables(&self) -> Vec<OsString> {
-        let is_kept = |it: &&OsString| {
-            !SCRIPT_VARIABLES.iter().any(|name| it.as_bytes().starts_with(name.as_bytes()))
+        let is_kept = |variable: &&OsString| {
+            !SCRIPT_VARIABLES.iter().any(|name| variable.as_bytes().starts_with(name.as_bytes()))
         };
         self.variables.iter().filter(is_kept).cloned().collect()
     }
 
     pub fn variable(&self, name: &str) -> Option<String> {
-        let value = |it: &OsString| {
-            Some(it.to_string_lossy().strip_prefix(name)?.strip_prefix('=')?.to_owned())
+        let value = |variable: &OsString| {
+            Some(variable.to_string_lossy().strip_prefix(name)?.strip_prefix('=')?.to_owned())
         };
         self.variables.iter().find_map(value)
     }
@@ -134,8 +135,10 @@ impl Launch {
         // The JVM has raised its soft limit to the hard one.
         let current = getrlimit(Resource::Nofile);
         if let Some(limit) = self.open_files_max {
-            let wanted =
-                Rlimit { current: Some(limit), maximum: current.maximum.map(|it| it.max(limit)) };
+            let wanted = Rlimit {
+                current: Some(limit),
+                maximum: current.maximum.map(|maximum| maximum.max(limit)),
+            };
             // Without the right to raise it, the server gets that of this command.
             let _ = setrlimit(Resource::Nofile, wanted);
         }

@@ -41,7 +41,9 @@ struct Switch<'a> {
 }
 
 pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> Outcome {
-    let (output, file, earlier) = (site.output, site.config_file.display(), wanted.other());
+    let output = site.output;
+    let file = site.config_file.display();
+    let earlier = wanted.other();
     // The server locks the data directory.
     let lock = File::open(&site.config_file)
         .map_err(|error| Failure::file("open", &site.config_file, &error))?;
@@ -51,13 +53,14 @@ pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> O
         )));
     }
     // An interrupted run may have told it to stop.
-    let (stopping, began) =
-        (site.running(earlier).filter(|_| site.is_unfinished()), Instant::now());
+    let stopping = site.running(earlier).filter(|_| site.is_unfinished());
+    let began = Instant::now();
     while stopping.as_ref().is_some_and(Process::is_running) && began.elapsed() < EXIT_TIMEOUT {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     let switch = Switch::new(site, options, wanted)?;
-    let (old, new) = (site.running(earlier), site.running(wanted));
+    let old = site.running(earlier);
+    let new = site.running(wanted);
     if old.is_some() && new.is_some() {
         return Err(Failure::new(format!(
             "Java and Oxkeeper both run on {}; stop one of them",
@@ -106,12 +109,14 @@ fn report(site: &Site, kind: Kind, state: &str, is_changed: bool) -> Outcome {
 }
 
 fn notes_or_refusal(findings: &[check::Finding]) -> Result<Vec<String>, Failure> {
-    let stops = findings.iter().filter(|it| it.stops);
-    let stops: Vec<_> =
-        stops.map(|it| format!("{}: {} (fix: {})", it.topic, it.what, it.fix)).collect();
-    match stops.is_empty() {
-        true => Ok(findings.iter().map(|it| format!("note: {}", it.what)).collect()),
-        false => Err(Failure::new(format!("nothing was changed, because of {}", stops.join("; ")))),
+    let stops = findings.iter().filter(|finding| finding.stops);
+    let stops: Vec<_> = stops
+        .map(|finding| format!("{}: {} (fix: {})", finding.topic, finding.what, finding.fix))
+        .collect();
+    if stops.is_empty() {
+        Ok(findings.iter().map(|finding| format!("note: {}", finding.what)).collect())
+    } else {
+        Err(Failure::new(format!("nothing was changed, because of {}", stops.join("; "))))
     }
 }
 
@@ -132,11 +137,13 @@ fn outdated_list(ensemble: &Ensemble, config_file: &Path) -> String {
 impl<'a> Switch<'a> {
     fn new(site: &'a Site, options: &SwitchOptions, wanted: Kind) -> Result<Self, Failure> {
         let launch = |kind| site.running(kind).map(|process| site.launch_of(&process)).transpose();
-        let (running_java, running_own) = (launch(Kind::Java)?, launch(Kind::Oxkeeper)?);
+        let running_java = launch(Kind::Java)?;
+        let running_own = launch(Kind::Oxkeeper)?;
         // A new swap replaces what an earlier one has noted.
         let record =
             if running_java.is_some() && !site.is_unfinished() { None } else { site.record()? };
-        let (noted_java, noted_commands) = record.map(|it| (it.java, it.commands)).unzip();
+        let (noted_java, noted_commands) =
+            record.map(|record| (record.java, record.commands)).unzip();
         let java = running_java.or(noted_java);
         let oxkeeper = match running_own {
             Some(own) => Ok(Some(own)),
@@ -185,7 +192,8 @@ impl<'a> Switch<'a> {
         old: Option<&Process>,
         is_started: bool,
     ) -> Result<Vec<String>, Failure> {
-        let (new_name, old_name) = (wanted.name(), wanted.other().name());
+        let new_name = wanted.name();
+        let old_name = wanted.other().name();
         if wanted == Kind::Java && self.config.ensemble.has_outdated_files {
             return Err(Failure::new(outdated_list(&self.config.ensemble, &self.site.config_file)));
         }

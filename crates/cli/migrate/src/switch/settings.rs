@@ -16,7 +16,8 @@ pub(super) struct Settings(BTreeMap<String, String>);
 
 impl Settings {
     pub fn of(config_file: &Path, launch: &Launch) -> Self {
-        let (flags, text) = (launch.properties(), fs::read(config_file).unwrap_or_default());
+        let flags = launch.properties();
+        let text = fs::read(config_file).unwrap_or_default();
         let lines = config::parse_properties(&text).unwrap_or_default();
         let of_file = lines.iter().filter_map(|line| {
             let spec = keys::by_key(&line.key)?;
@@ -34,7 +35,8 @@ impl Settings {
             (name.to_owned(), value.to_owned())
         });
         let agents = flags.agents().iter().filter_map(|option| Agent::parse(option)?.ok());
-        let agents = agents.map(|it| (format!("-javaagent for port {}", it.port), String::new()));
+        let agents =
+            agents.map(|agent| (format!("-javaagent for port {}", agent.port), String::new()));
         Settings(settings.chain(agents).collect())
     }
 
@@ -51,5 +53,5 @@ fn counts(name: &str) -> bool {
     !["log.", "logger", "console.", "oxkeeper."].iter().any(|part| name.contains(part))
         && !["server.", "group.", "weight.", "dynamicConfigFile"]
             .iter()
-            .any(|it| name.starts_with(it))
+            .any(|prefix| name.starts_with(prefix))
 }

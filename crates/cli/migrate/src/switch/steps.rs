@@ -28,11 +28,9 @@ impl Switch<'_> {
         let listen = |kind| {
             signal(kind).map_err(|error| Failure::new(format!("cannot handle signals: {error}")))
         };
-        let (mut term, mut interrupt, mut hangup) = (
-            listen(SignalKind::terminate())?,
-            listen(SignalKind::interrupt())?,
-            listen(SignalKind::hangup())?,
-        );
+        let mut term = listen(SignalKind::terminate())?;
+        let mut interrupt = listen(SignalKind::interrupt())?;
+        let mut hangup = listen(SignalKind::hangup())?;
         let mut child = None;
         let state = {
             let mut work = pin!(self.bring_up(wanted, &mut child, timeout));
@@ -99,10 +97,10 @@ impl Switch<'_> {
 
     /// Only the way back goes on after one.
     pub(super) fn require_no_signal(&self, kind: Kind) -> Result<(), Failure> {
-        match kind == self.wanted && self.is_interrupted.get() {
-            true => Err(Failure::new("interrupted")),
-            false => Ok(()),
+        if kind == self.wanted && self.is_interrupted.get() {
+            return Err(Failure::new("interrupted"));
         }
+        Ok(())
     }
 
     async fn start(
@@ -127,7 +125,8 @@ impl Switch<'_> {
     }
 
     async fn stop(&self, kind: Kind, timeout: Duration) -> Result<(), Failure> {
-        let (process, line) = (self.site.running(kind), self.commands.stop(kind));
+        let process = self.site.running(kind);
+        let line = self.commands.stop(kind);
         // A supervisor may be about to start it again.
         let stopped = match line {
             Some(line) => shell(line, &self.site.start_dir, timeout).await,
@@ -152,10 +151,10 @@ impl Switch<'_> {
                 sleep(POLL_INTERVAL).await;
             }
         }
-        match process.is_running() {
-            true => Err(Failure::new(format!("{} still runs as process {pid}", kind.name()))),
-            false => Ok(()),
+        if process.is_running() {
+            return Err(Failure::new(format!("{} still runs as process {pid}", kind.name())));
         }
+        Ok(())
     }
 }
 
@@ -172,8 +171,8 @@ async fn shell(line: &str, dir: &Path, timeout: Duration) -> Result<(), Failure>
         .stdout(copy()?)
         .stderr(copy()?)
         .process_group(0);
-    let (mut child, began) =
-        (command.current_dir(dir).spawn().map_err(|error| failed(&error))?, Instant::now());
+    let mut child = command.current_dir(dir).spawn().map_err(|error| failed(&error))?;
+    let began = Instant::now();
     loop {
         match child.try_wait().map_err(|error| failed(&error))? {
             Some(status) if status.success() => return Ok(()),

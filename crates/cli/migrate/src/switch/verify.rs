@@ -22,15 +22,18 @@ impl Switch<'_> {
         child: &mut Option<Child>,
         timeout: Duration,
     ) -> Result<String, Failure> {
-        let (name, began) = (kind.name(), Instant::now());
-        let (mut process, mut problem) = (None::<Process>, "has not started".to_owned());
+        let name = kind.name();
+        let began = Instant::now();
+        let mut process = None::<Process>;
+        let mut problem = "has not started".to_owned();
         while began.elapsed() < timeout {
             self.require_no_signal(kind)?;
             process = process.or_else(|| self.site.running(kind));
             let has_exited =
                 child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None)));
-            let is_missing =
-                process.as_ref().map_or(began.elapsed() > APPEAR_TIMEOUT, |it| !it.is_running());
+            let is_missing = process
+                .as_ref()
+                .map_or(began.elapsed() > APPEAR_TIMEOUT, |process| !process.is_running());
             if has_exited || is_missing {
                 return Err(Failure::new(format!(
                     "{name} has exited, or did not start{}",
@@ -69,8 +72,9 @@ impl Switch<'_> {
             return Ok(format!("serves as {mode}"));
         }
         // A new session is a write, which carries the leader's digest.
-        let connection =
-            port.open(Output { is_quiet: true, ..self.site.output }).map_err(|it| it.message)?;
+        let connection = port
+            .open(Output { is_quiet: true, ..self.site.output })
+            .map_err(|failure| failure.message)?;
         let opened = connection.run_once(async |_| Ok(())).await;
         if opened.is_err() && connection.source.client().session().id.0 == 0 {
             return Err("opens no session".to_owned());
@@ -106,7 +110,7 @@ impl Switch<'_> {
         let said = child.wait_with_output().map(|done| done.stderr).unwrap_or_default();
         let output = self.oxkeeper.output.as_deref().unwrap_or(&self.site.data_dir);
         let log = fs::metadata(output)
-            .is_ok_and(|it| it.len() < 16 << 20)
+            .is_ok_and(|metadata| metadata.len() < 16 << 20)
             .then(|| fs::read(output).unwrap_or_default());
         let text = String::from_utf8_lossy(
             &[log.filter(|_| kind == Kind::Oxkeeper).unwrap_or_default(), said].concat(),

@@ -136,7 +136,8 @@ impl<'a> Finder<'a> {
     }
 
     fn observe_writes(&mut self, record: &TxnRecord, parts: &[Txn], is_batch: bool) {
-        let (header, session) = (&record.header, record.header.client_id);
+        let header = &record.header;
+        let session = record.header.client_id;
         let (deleted, has_write) = self.deleted_in(session, parts);
         let is_over = |series: &Series| {
             let begins_batches = is_batch && !series.is_batched && !series.deletion.is_bulk;
@@ -159,8 +160,10 @@ impl<'a> Finder<'a> {
         deletion.is_unfinished =
             deletion.is_bulk && !has_write && deletion.top.as_ref() != deleted.last();
         deletion.nodes += deleted.len();
-        (deletion.last, deletion.end_ms) = (header.zxid, header.time_ms);
-        (series.is_batched, series.has_failed) = (is_batch, false);
+        deletion.last = header.zxid;
+        deletion.end_ms = header.time_ms;
+        series.is_batched = is_batch;
+        series.has_failed = false;
         if series.deletion.is_complete {
             self.ended.extend(std::mem::take(&mut self.open).into_values());
         }
@@ -173,7 +176,9 @@ impl<'a> Finder<'a> {
 
     /// The persistent nodes that a transaction removes here, and whether it writes any.
     fn deleted_in(&mut self, session: SessionId, parts: &[Txn]) -> (Vec<Arc<str>>, bool) {
-        let (mut deleted, mut created, mut has_write) = (Vec::new(), HashSet::new(), false);
+        let mut deleted = Vec::new();
+        let mut created = HashSet::new();
+        let mut has_write = false;
         for part in parts {
             match part {
                 Txn::Delete { path } if is_within(path, self.root) => {
@@ -272,7 +277,8 @@ impl Ephemerals {
     }
 
     fn remove_all_of(&mut self, owner: SessionId) {
-        let owned = self.by_owner.range((owner, Arc::from(""))..).take_while(|it| it.0 == owner);
+        let owned =
+            self.by_owner.range((owner, Arc::from(""))..).take_while(|entry| entry.0 == owner);
         for (_, path) in owned.cloned().collect::<Vec<_>>() {
             self.remove(&path);
         }

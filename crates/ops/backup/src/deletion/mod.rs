@@ -62,18 +62,20 @@ pub(crate) enum Choice<'a> {
 }
 
 pub(crate) fn choose(deletions: &[Deletion]) -> Choice<'_> {
-    let mut notable = deletions.iter().filter(|it| it.is_complete || it.is_bulk);
+    let mut notable = deletions.iter().filter(|deletion| deletion.is_complete || deletion.is_bulk);
     match (notable.next_back(), deletions) {
         (None, [only]) => Choice::Certain(only),
         (None, _) => Choice::Ambiguous,
         (Some(last), _) if last.is_complete => {
             // Others may have done a part: an interrupted run, or a session for each child.
-            let before = deletions.iter().rev().skip_while(|it| it.last >= last.last);
-            let mut recent =
-                before.take_while(|it| !it.is_complete && last.time_ms - it.end_ms <= PAUSE_MAX_MS);
-            match recent.any(|it| it.is_unfinished || last.nodes == 1) {
-                true => Choice::Ambiguous,
-                false => Choice::Certain(last),
+            let before = deletions.iter().rev().skip_while(|deletion| deletion.last >= last.last);
+            let mut recent = before.take_while(|deletion| {
+                !deletion.is_complete && last.time_ms - deletion.end_ms <= PAUSE_MAX_MS
+            });
+            if recent.any(|deletion| deletion.is_unfinished || last.nodes == 1) {
+                Choice::Ambiguous
+            } else {
+                Choice::Certain(last)
             }
         }
         (Some(last), _) if notable.next().is_none() => Choice::Certain(last),
@@ -102,8 +104,10 @@ pub(crate) fn find(
             source.hold(finder.memory_bytes())?;
             Ok(ControlFlow::Continue(()))
         })?;
-        let (start_ms, deletions) = (finder.start_ms(), finder.finish());
-        let is_whole = |it: &Deletion| start_ms.is_some_and(|ms| it.time_ms - ms > PAUSE_MAX_MS);
+        let start_ms = finder.start_ms();
+        let deletions = finder.finish();
+        let is_whole =
+            |deletion: &Deletion| start_ms.is_some_and(|ms| deletion.time_ms - ms > PAUSE_MAX_MS);
         if first == 0 || wanted.and_then(|wanted| wanted(&deletions)).is_some_and(is_whole) {
             return Ok(deletions);
         }
@@ -121,9 +125,11 @@ pub(crate) fn last_of_path(deletions: &[Deletion]) -> Option<&Deletion> {
 
 impl Deletion {
     pub fn text(&self) -> String {
-        let (nodes, time) = (counted(self.nodes, "node"), time_text(self.time_ms));
+        let nodes = counted(self.nodes, "node");
+        let time = time_text(self.time_ms);
         let top = self.top.as_ref().map(|top| format!(", in {}", escape_controls(top)));
-        let (session, top) = (self.sessions[0], top.unwrap_or_default());
+        let session = self.sessions[0];
+        let top = top.unwrap_or_default();
         let writer = self.writer.as_ref().map(|writer| {
             let user =
                 writer.user().map_or("anonymous".to_owned(), |user| format!("user {user:?}"));

@@ -83,7 +83,8 @@ fn a_retry_continues_a_failed_deletion() {
 #[test]
 fn the_routine_of_an_application_is_passed_over() {
     let found = check("| [-/a/b,-/a] @2 +/a +/a/q +/a/q/1 +/a/q/2 -/a/q/1 -/a/q/2 @3 */a/l -/a/l");
-    let summary: Vec<_> = found.iter().map(|it| (it.nodes, it.top.as_deref().unwrap())).collect();
+    let summary: Vec<_> =
+        found.iter().map(|deletion| (deletion.nodes, deletion.top.as_deref().unwrap())).collect();
     assert_eq!(summary, [(2, "/a"), (2, "/a/q")]);
     check("-/a/q/1 @2 | -/a/c/x -/a/c @1 -/a/q/2");
     check("| [-/a/b,-/a] @2 +/a [+/a/n,-/a/n,+/a/n,-/a/n] [-/a/q/1,+/a/done/1] -/ab");

@@ -25,9 +25,10 @@ impl Archive {
     pub fn open(store: Arc<dyn Store>) -> Result<Self> {
         let Some((manifest, _)) = store.manifest()? else {
             let files = store.contents()?;
-            let problem = match files.keys().any(|name| manifest::owner(name).is_some()) {
-                true => "is missing: the backup is incomplete",
-                false => "is missing: this is not an Oxkeeper backup",
+            let problem = if files.keys().any(|name| manifest::owner(name).is_some()) {
+                "is missing: the backup is incomplete"
+            } else {
+                "is missing: this is not an Oxkeeper backup"
             };
             return Err(Error::damaged(store.place(manifest::NAME), problem));
         };
@@ -67,7 +68,9 @@ impl Archive {
         let mut progress = observer.progress(Unit::BytesChecked, Some(total));
         for file in self.manifest.files() {
             match open_checked(&*self.store, file)? {
-                Some(checked) => checked.for_each_chunk(|it| progress.add(it.len() as u64))?,
+                Some(checked) => {
+                    checked.for_each_chunk(|chunk| progress.add(chunk.len() as u64))?
+                }
                 None => self.check_replaced(file)?,
             }
         }
@@ -87,10 +90,10 @@ impl Archive {
         {
             self.current.replace(manifest);
         }
-        match is_listed() {
-            true => Err(Error::damaged(self.place(file), "is missing: the backup is incomplete")),
-            false => Ok(()),
+        if is_listed() {
+            return Err(Error::damaged(self.place(file), "is missing: the backup is incomplete"));
         }
+        Ok(())
     }
 
     fn segment_after(&self, position: Zxid) -> Result<Segment> {
@@ -126,7 +129,10 @@ impl Source for Archive {
 
     fn snapshot(&self, zxid: Zxid) -> Result<Option<SnapshotReader>> {
         let mut snapshots = self.manifest.snapshots();
-        let file = &snapshots.find(|it| it.zxid == zxid).ok_or_else(|| self.pruned(zxid))?.file;
+        let file = &snapshots
+            .find(|snapshot| snapshot.zxid == zxid)
+            .ok_or_else(|| self.pruned(zxid))?
+            .file;
         let Some(stream) = open_checked(&*self.store, file)? else {
             self.check_replaced(file)?;
             return Err(self.pruned(zxid));
@@ -135,7 +141,8 @@ impl Source for Archive {
     }
 
     fn scan(&self, mut position: Zxid, visit: &mut Visitor<'_>) -> Result<()> {
-        let Some(end) = self.spans().iter().find(|it| it.contains(position)).map(|it| it.last)
+        let Some(end) =
+            self.spans().iter().find(|span| span.contains(position)).map(|span| span.last)
         else {
             refuse!("{position} is not in {}", self.name())
         };
@@ -161,7 +168,8 @@ impl Source for Archive {
                     );
                     return Err(Error::damaged(self.place(&file), problem));
                 }
-                (previous, records) = (header.zxid, rest);
+                previous = header.zxid;
+                records = rest;
                 if header.zxid > position && visit(&header, txn)?.is_break() {
                     return Ok(());
                 }
@@ -174,7 +182,8 @@ impl Source for Archive {
     fn zxid_at(&self, time_ms: i64) -> Result<Option<Zxid>> {
         // The end follows a clock that is set back.
         let covers = |range: &&Range| {
-            let mut ends = range.segments.iter().map(|it| it.time_ms).chain([range.until_ms]);
+            let mut ends =
+                range.segments.iter().map(|segment| segment.time_ms).chain([range.until_ms]);
             range.first().time_ms <= time_ms && ends.any(|end_ms| time_ms <= end_ms)
         };
         let Some(range) = self.manifest.ranges.iter().rfind(covers) else { return Ok(None) };
@@ -188,6 +197,6 @@ impl Source for Archive {
         let range = self.manifest.ranges.iter().find(|range| range.last == span.last)?;
         let start = (range.first().zxid, range.first().time_ms);
         let ends = range.segments.iter().map(|segment| (segment.last, segment.time_ms));
-        [start].into_iter().chain(ends).take_while(|(_, it)| *it <= time_ms).last()
+        [start].into_iter().chain(ends).take_while(|(_, end_ms)| *end_ms <= time_ms).last()
     }
 }

@@ -46,7 +46,8 @@ fn version_dir(dir: &Path) -> PathBuf {
 impl<'a> Files<'a> {
     pub fn is_data_dir(dir: &Path) -> bool {
         let dir = version_dir(dir);
-        let has = |files: storage::Result<Vec<NamedFile>>| files.is_ok_and(|it| !it.is_empty());
+        let has =
+            |files: storage::Result<Vec<NamedFile>>| files.is_ok_and(|files| !files.is_empty());
         has(storage::snapshots(&OsVfs, &dir)) || has(storage::logs(&OsVfs, &dir))
     }
 
@@ -55,11 +56,13 @@ impl<'a> Files<'a> {
         log_dir: Option<&Path>,
         observer: &'a dyn Observer,
     ) -> Result<Self> {
-        let (snap_dir, log_dir) = (version_dir(data_dir), version_dir(log_dir.unwrap_or(data_dir)));
+        let snap_dir = version_dir(data_dir);
+        let log_dir = version_dir(log_dir.unwrap_or(data_dir));
         // In this order, each is no newer than what is read after it.
         let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
         let epochs = EpochStore::new(vfs.clone(), &snap_dir).files()?;
-        let state = StateFile::open(vfs, &snap_dir)?.1.filter(|it| !it.is_outdated_by(&epochs));
+        let state =
+            StateFile::open(vfs, &snap_dir)?.1.filter(|state| !state.is_outdated_by(&epochs));
         let all_snapshots = storage::snapshots(&OsVfs, &snap_dir)?;
         let snapshots = valid_snapshots(&OsVfs, &snap_dir)?;
         let mut logs = storage::logs(&OsVfs, &log_dir)?;
@@ -97,7 +100,9 @@ impl<'a> Files<'a> {
             span: Span { snapshots: starts, last, times_ms },
             last_logged: end.map_or(last, |end| end.zxid),
             accepted_epoch: u32::try_from(epochs.promise(None)).unwrap_or(0),
-            committed: epochs.exist.then(|| state.map_or(newest, |it| it.committed.max(newest))),
+            committed: epochs
+                .exist
+                .then(|| state.map_or(newest, |state| state.committed.max(newest))),
             recorded: state,
             snap_dir,
             log_dir,
@@ -266,7 +271,8 @@ impl Source for Files<'_> {
             return Ok(Some(self.span.last));
         }
         let first = |log: &NamedFile| first_header(&log.path);
-        let start = self.logs.iter().rev().filter_map(first).find(|it| it.time_ms <= time_ms);
+        let start =
+            self.logs.iter().rev().filter_map(first).find(|header| header.time_ms <= time_ms);
         start.map(|start| super::scan_to_time(self, start.zxid, time_ms)).transpose()
     }
 

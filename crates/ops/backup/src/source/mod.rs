@@ -117,7 +117,8 @@ pub(crate) fn resolve(
     let span = zxid.and_then(|zxid| spans.iter().find(|span| span.contains(zxid)));
     let Some(found) = zxid.zip(span.cloned()) else {
         let spans: Vec<_> = spans.iter().map(Span::text).collect();
-        let (name, spans) = (source.name(), spans.join(", and "));
+        let name = source.name();
+        let spans = spans.join(", and ");
         refuse!("{point} is outside the restorable range of {name}, which is {spans}")
     };
     Ok(found)

@@ -19,7 +19,8 @@ pub(super) fn zxid_at(
     time_ms: i64,
     observer: &dyn Observer,
 ) -> Result<Option<Zxid>> {
-    let (spans, now_ms) = (source.spans(), Timestamp::now().as_millisecond());
+    let spans = source.spans();
+    let now_ms = Timestamp::now().as_millisecond();
     let mut search = Search::new(time_ms, now_ms);
     for span in &spans {
         search.read(source, span)?;
@@ -53,7 +54,9 @@ pub(super) fn zxid_at(
             Ok(Some(only.zxid))
         }
         several => {
-            let text = |it: &Candidate| format!("--at {} ({})", it.zxid, time_text(it.time_ms));
+            let text = |candidate: &Candidate| {
+                format!("--at {} ({})", candidate.zxid, time_text(candidate.time_ms))
+            };
             let choices: Vec<_> = several.iter().map(text).collect();
             refuse!("{step}, so {time} names no single state. Pass {}", choices.join(" or "))
         }
@@ -121,7 +124,7 @@ impl Search {
                 Err(error) => return Err(error),
             }
             self.end_candidate(false);
-            let Some(next) = span.snapshots.iter().find(|it| **it > position) else {
+            let Some(next) = span.snapshots.iter().find(|snapshot| **snapshot > position) else {
                 return Ok(());
             };
             position = *next;
@@ -132,10 +135,11 @@ impl Search {
         let here = Candidate { zxid, time_ms, is_certain: false };
         let previous_ms = self.previous_ms.replace(time_ms);
         if time_ms <= self.wanted_ms {
-            if let Some(from_ms) = previous_ms.filter(|it| *it > self.wanted_ms) {
+            if let Some(from_ms) = previous_ms.filter(|previous_ms| *previous_ms > self.wanted_ms) {
                 self.step_back.get_or_insert(Step { zxid, from_ms, to_ms: time_ms });
             }
-            (self.earlier, self.undated) = (Some(here), None);
+            self.earlier = Some(here);
+            self.undated = None;
             return;
         }
         self.has_later = true;
@@ -176,7 +180,14 @@ mod tests {
         let mut search = Search::new(50, 100);
         (1..).zip(times_ms).for_each(|(zxid, time_ms)| search.observe(Zxid(zxid), *time_ms));
         let has_step = search.step_back.is_some();
-        (has_step, search.finish().iter().map(|it| (it.zxid.0, it.is_certain)).collect())
+        (
+            has_step,
+            search
+                .finish()
+                .iter()
+                .map(|candidate| (candidate.zxid.0, candidate.is_certain))
+                .collect(),
+        )
     }
 
     #[test]

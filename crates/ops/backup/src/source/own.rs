@@ -44,7 +44,8 @@ impl<'a> OwnHistory<'a> {
         let mut snapshots = valid_snapshots(&OsVfs, snap_dir)?;
         snapshots.drain(..snapshots.iter().rposition(|file| file.zxid <= oldest).unwrap_or(0));
         snapshots.retain(|file| file.zxid <= last);
-        let (held, acls) = (RefCell::new(held), RefCell::new(account.empty()));
+        let held = RefCell::new(held);
+        let acls = RefCell::new(account.empty());
         Ok(OwnHistory { history, snapshots, last, held, acls })
     }
 }

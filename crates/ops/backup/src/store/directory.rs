@@ -109,7 +109,8 @@ impl Store for Directory {
     }
 
     fn swap_manifest(&self, bytes: Vec<u8>, expected: Option<&Version>) -> Result<Option<Version>> {
-        let (next, mut content) = (version(&bytes), Some(bytes));
+        let next = version(&bytes);
+        let mut content = Some(bytes);
         self.write(STAGED, &mut || Ok(content.take()))?;
         // The lock may not reach another host of a network file system.
         if self.read_manifest()?.map(|(_, version)| version).as_ref() != expected {

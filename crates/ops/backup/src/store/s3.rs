@@ -45,7 +45,8 @@ impl Bucket {
             refuse!("an S3 location has the form s3://BUCKET/PREFIX")
         };
         let Clients { retrying: client, single_attempt } = s3_client::build(location, bucket)?;
-        let (first_client, swapped_at) = (Mutex::new(single_attempt), Mutex::default());
+        let first_client = Mutex::new(single_attempt);
+        let swapped_at = Mutex::default();
         Ok(Bucket { location: location.to_owned(), client, first_client, prefix, swapped_at })
     }
 
@@ -65,7 +66,8 @@ impl Bucket {
         };
         let first = self.first_client.lock().unwrap_or_else(PoisonError::into_inner).take();
         let result = first.as_ref().map(get);
-        let result = result.filter(|it| it.as_ref().err().is_none_or(is_certificate_refused));
+        let result =
+            result.filter(|result| result.as_ref().err().is_none_or(is_certificate_refused));
         result.unwrap_or_else(|| get(&self.client)).map_err(self.failed("read", name))
     }
 
@@ -97,7 +99,9 @@ impl Store for Bucket {
         let listed = wait_for(self.client.list_with_delimiter(Some(&self.prefix)));
         let objects = listed.map_err(self.failed("list", ""))?.objects.into_iter();
         let objects = objects.filter(|object| object.location != self.prefix);
-        Ok(objects.filter_map(|it| Some((it.location.filename()?.to_owned(), it.size))).collect())
+        Ok(objects
+            .filter_map(|object| Some((object.location.filename()?.to_owned(), object.size)))
+            .collect())
     }
 
     fn open(&self, name: &str) -> Result<Option<Box<dyn Read + Send>>> {
@@ -109,7 +113,8 @@ impl Store for Bucket {
     }
 
     fn create(&self, name: &str, next: &mut dyn FnMut() -> Result<Option<Vec<u8>>>) -> Result<()> {
-        let (path, failed) = (self.path(name), self.failed("write", name));
+        let path = self.path(name);
+        let failed = self.failed("write", name);
         let mut parts = Parts { next, buffer: Vec::new(), has_ended: false };
         // Most files are log segments, which take one request.
         parts.fill(2 * PART_BYTES)?;

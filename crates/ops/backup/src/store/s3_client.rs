@@ -45,7 +45,10 @@ pub(super) fn build(location: &str, bucket: &str) -> Result<Clients> {
         let url = admin_port::Url::parse(&endpoint).ok();
         match url.as_ref().map(admin_port::Url::scheme) {
             Some("https") => {}
-            Some("http") => (builder, is_plain) = (builder.with_allow_http(true), true),
+            Some("http") => {
+                builder = builder.with_allow_http(true);
+                is_plain = true;
+            }
             _ => refuse!("AWS_ENDPOINT_URL must begin with http:// or https://"),
         }
     }
@@ -57,7 +60,8 @@ pub(super) fn build(location: &str, bucket: &str) -> Result<Clients> {
         .with_disable_bulk_delete(true)
         .with_bucket_name(bucket);
     let build = |max_retries| {
-        let (init_backoff, max_backoff) = (Duration::from_millis(250), Duration::from_secs(4));
+        let init_backoff = Duration::from_millis(250);
+        let max_backoff = Duration::from_secs(4);
         let backoff = BackoffConfig { init_backoff, max_backoff, base: 2.0 };
         let retry = RetryConfig { backoff, max_retries, retry_timeout: RETRY_TIMEOUT };
         let built = builder.clone().with_retry(retry).build();
@@ -95,7 +99,8 @@ fn names_credentials(builder: &AmazonS3Builder) -> bool {
 /// The library's own text ends before the cause of a failed connection.
 fn causes(error: &dyn std::error::Error) -> String {
     let innermost = std::iter::successors(Some(error), |error| error.source()).last();
-    let (text, cause) = (error.to_string(), innermost.unwrap_or(error).to_string());
+    let text = error.to_string();
+    let cause = innermost.unwrap_or(error).to_string();
     if text.contains(&cause) { text } else { format!("{text}: {cause}") }
 }
 
@@ -109,12 +114,11 @@ pub(super) fn explain(action: &'static str, place: String, error: &object_store:
     if is_full.iter().any(|text| cause.contains(text)) {
         return Error::Full { place, cause };
     }
-    let advice = match is_certificate_refused(error) {
-        true => {
-            "check the host in AWS_ENDPOINT_URL, and name a private authority's PEM file in \
+    let advice = if is_certificate_refused(error) {
+        "check the host in AWS_ENDPOINT_URL, and name a private authority's PEM file in \
                  AWS_CA_BUNDLE"
-        }
-        false => "check the bucket, AWS_ENDPOINT_URL, AWS_REGION and the credentials",
+    } else {
+        "check the bucket, AWS_ENDPOINT_URL, AWS_REGION and the credentials"
     };
     Error::Io { action, place, cause: format!("{cause}; {advice}") }
 }

@@ -76,7 +76,8 @@ impl Undelete<'_> {
             }
         };
         let hidden_ancestors = self.hidden_ancestors(history, &subtree, origin.zxid)?;
-        let (dry_run, overwrite) = (self.dry_run, self.overwrite);
+        let dry_run = self.dry_run;
+        let overwrite = self.overwrite;
         let args = WriteOptions {
             dry_run,
             overwrite,

@@ -103,7 +103,7 @@ impl<'a> Search<'a> {
             refuse!("deletion {} removed only ephemeral nodes, which never come back", chosen.first)
         };
         // Such a node would come back with older data than it had last.
-        let newest = deletions.last().map_or(chosen.last, |it| it.last);
+        let newest = deletions.last().map_or(chosen.last, |deletion| deletion.last);
         if matches!(undo, Undo::ByRule) && subtree.is_deleted_again(source, chosen.last, newest)? {
             return Ok(Selection::Several(deletions));
         }
@@ -129,12 +129,13 @@ fn with_id(deletions: &[Deletion], id: Zxid) -> Option<&Deletion> {
 
 fn describe(mut origin: Origin, chosen: &Deletion, all: &[Deletion]) -> Origin {
     let newest = &all[all.len().saturating_sub(JSON_DELETIONS_MAX)..];
-    let others: Vec<_> = newest.iter().filter(|it| it.first != chosen.first).cloned().collect();
+    let others: Vec<_> =
+        newest.iter().filter(|deletion| deletion.first != chosen.first).cloned().collect();
     let mut lines = vec![format!("Found: {}.", chosen.text())];
     if !others.is_empty() {
         lines.push("Other deletions (--list shows all):".to_owned());
         let shown = &others[others.len().saturating_sub(OTHERS_SHOWN)..];
-        lines.extend(shown.iter().map(|it| format!("  {}", it.line())));
+        lines.extend(shown.iter().map(|deletion| format!("  {}", deletion.line())));
     }
     origin.text = format!("{}\n{}", lines.join("\n"), origin.text);
     origin.json["deletion"] = chosen.to_json();

@@ -43,6 +43,7 @@ pub(super) fn is_same(shown: &AclList, wanted: &AclList) -> bool {
             && user.is_some_and(|user| wanted.id.text().starts_with(user));
         shown.perms == wanted.perms && (shown.id == wanted.id || is_masked)
     };
-    let (shown, wanted) = (shown.entries(), wanted.entries());
+    let shown = shown.entries();
+    let wanted = wanted.entries();
     shown.len() == wanted.len() && shown.iter().zip(wanted).all(is_same)
 }

@@ -31,7 +31,8 @@ pub(super) async fn apply(
 ) -> Result<Vec<String>, Error> {
     let needs_caller = plan.nodes().any(|(index, _, _)| has_temporary_acl(plan, index));
     let caller = if needs_caller { acl::caller(client).await? } else { Id::default() };
-    let (pipeline, warnings) = (Pipeline::default(), Vec::new());
+    let pipeline = Pipeline::default();
+    let warnings = Vec::new();
     let mut writer = Writer { client, plan, caller, pipeline, warnings, observer };
     writer.delete_extras().await?;
     writer.set_data().await?;
@@ -112,12 +113,15 @@ impl<'a> Writer<'a> {
         let missing = || self.plan.nodes().filter(|(_, _, action)| *action == Action::Create);
         let mut progress =
             self.observer.progress(Unit::NodesCreated, Some(missing().count() as u64));
-        let (mut batch, mut batch_bytes) = (Vec::new(), 0);
-        for (index, node, _) in self.plan.nodes().filter(|(_, _, it)| *it == Action::Create) {
+        let mut batch = Vec::new();
+        let mut batch_bytes = 0;
+        for (index, node, _) in self.plan.nodes().filter(|(_, _, action)| *action == Action::Create)
+        {
             let bytes = request_bytes(node);
             if batch_bytes + bytes > batch_bytes_max && !batch.is_empty() {
                 self.pipeline.send(self.client.multi(&batch), batch_bytes, &[]).await?;
-                (batch, batch_bytes) = (Vec::new(), 0);
+                batch = Vec::new();
+                batch_bytes = 0;
             }
             let new_node = self.new_node(index);
             if bytes <= batch_bytes_max {
@@ -188,9 +192,10 @@ impl<'a> Writer<'a> {
 
     fn first_acl(&self, index: usize) -> AclList {
         let own = &self.plan.subtree.nodes[index].acl;
-        match has_temporary_acl(self.plan, index) {
-            true => acl::temporary(own, &self.caller),
-            false => own.clone(),
+        if has_temporary_acl(self.plan, index) {
+            acl::temporary(own, &self.caller)
+        } else {
+            own.clone()
         }
     }
 

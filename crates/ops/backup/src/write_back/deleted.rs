@@ -34,7 +34,9 @@ pub(crate) fn collect(
     deletion: &Deletion,
     root: &str,
 ) -> Result<Deleted> {
-    let (mut collector, mut has_emptied, mut tree_bytes) = (Collector::default(), false, 0);
+    let mut collector = Collector::default();
+    let mut has_emptied = false;
+    let mut tree_bytes = 0;
     source.scan(deletion.before, &mut |header, txn| {
         let record = decode(source, header, txn)?;
         let is_own = deletion.sessions.contains(&header.client_id);
@@ -106,7 +108,7 @@ impl Collector {
             self.insert(Node::of(tree, id, deleted));
         }
         let mut child = deleted;
-        while let Some(parent) = parent(child).filter(|it| !self.nodes.contains_key(*it)) {
+        while let Some(parent) = parent(child).filter(|path| !self.nodes.contains_key(*path)) {
             let Some(id) = tree.find(parent) else { return };
             self.insert(Node { is_only_parent: true, ..Node::of(tree, id, parent) });
             child = parent;
@@ -136,7 +138,8 @@ impl Collector {
             nodes.binary_search_by(|node| node.path.as_str().cmp(path)).ok()
         };
         for index in 0..nodes.len() {
-            if let Some(parent) = parent(&nodes[index].path).and_then(|it| index_of(&nodes, it)) {
+            if let Some(parent) = parent(&nodes[index].path).and_then(|path| index_of(&nodes, path))
+            {
                 nodes[parent].children.push(index);
             }
         }

@@ -117,7 +117,8 @@ impl Subtree {
         let mut parent = None;
         for (end, _) in root.match_indices('/').skip(1) {
             let ancestor = subtree.push(tree, tree.find(&root[..end])?, &root[..end], parent);
-            (subtree.nodes[ancestor].counter, subtree.nodes[ancestor].is_only_parent) = (0, true);
+            subtree.nodes[ancestor].counter = 0;
+            subtree.nodes[ancestor].is_only_parent = true;
             parent = Some(ancestor);
         }
         subtree.top = subtree.nodes.len();
@@ -127,7 +128,8 @@ impl Subtree {
             let mut names: Vec<_> = tree.node(id).children().collect();
             names.sort_unstable();
             for name in names.into_iter().rev() {
-                let (child, path) = (tree.child(id, name)?, join(&path, name));
+                let child = tree.child(id, name)?;
+                let path = join(&path, name);
                 if is_ephemeral(tree, child) {
                     subtree.ephemerals += 1;
                 } else if path != "/zookeeper" {

@@ -77,7 +77,8 @@ impl<'a> Plan<'a> {
         for (index, node) in nodes.iter().enumerate() {
             for child in node.children.iter().copied() {
                 if plan.actions[index] == Action::Blocked {
-                    (plan.actions[child], plan.steps[child]) = (Action::Blocked, 0);
+                    plan.actions[child] = Action::Blocked;
+                    plan.steps[child] = 0;
                 } else if plan.actions[child] == Action::Create {
                     plan.steps[index] = plan.steps[index].saturating_sub(1);
                 }
@@ -115,15 +116,17 @@ impl<'a> Plan<'a> {
     /// How many nodes of the subtree exist, as far as `--prune` has looked.
     pub fn existing(&self) -> usize {
         let nodes = self.nodes().skip(self.subtree.top);
-        let kept = nodes.filter(|(_, _, it)| !matches!(it, Action::Create | Action::Blocked));
+        let kept =
+            nodes.filter(|(_, _, action)| !matches!(action, Action::Create | Action::Blocked));
         kept.count() + self.extras.len()
     }
 
     /// What was asked for and cannot be done.
     pub(super) fn shortfalls(&self) -> Vec<String> {
         let with = |wanted| {
-            let nodes =
-                self.nodes().filter(move |(_, node, it)| *it == wanted && !node.is_only_parent);
+            let nodes = self
+                .nodes()
+                .filter(move |(_, node, action)| *action == wanted && !node.is_only_parent);
             Some(nodes.count()).filter(|nodes| *nodes > 0).map(|nodes| counted(nodes, "node"))
         };
         let blocked = with(Action::Blocked).map(|nodes| {
@@ -163,7 +166,8 @@ impl<'a> Plan<'a> {
             Err(error) => return Err(error),
             Ok(((_, stat), _)) if stat.ephemeral_owner != 0 => (Action::Blocked, u32::MAX),
             Ok(((data, stat), acl)) => {
-                let (sets_data, sets_acl) = (data != node.data, !acl::is_same(&acl, &node.acl));
+                let sets_data = data != node.data;
+                let sets_acl = !acl::is_same(&acl, &node.acl);
                 let action = if acl::is_temporary(&acl) && sets_acl {
                     // Other data than none was written by someone else.
                     let may_set = data == Data::NULL || self.args.overwrite;
@@ -178,7 +182,8 @@ impl<'a> Plan<'a> {
                 (action, subtree::sequence::counter(&stat).cast_unsigned())
             }
         };
-        (self.actions[index], self.steps[index]) = (action, node.counter.saturating_sub(counter));
+        self.actions[index] = action;
+        self.steps[index] = node.counter.saturating_sub(counter);
         Ok(action != Action::Blocked)
     }
 
@@ -201,13 +206,15 @@ impl<'a> Plan<'a> {
                 let children = node.iter().flat_map(|node| &node.children);
                 let wanted: HashSet<_> = children.map(|child| nodes[*child].name()).collect();
                 let extras = names.iter().filter(|name| !wanted.contains(&***name));
-                let extras = extras.map(|name| join(&path, name)).filter(|it| it != "/zookeeper");
+                let extras =
+                    extras.map(|name| join(&path, name)).filter(|child| child != "/zookeeper");
                 unvisited.extend(extras.map(|path| (path, None)));
                 if node.is_none() && stat.ephemeral_owner == 0 {
                     self.extras.push(path);
                 } else if node.is_none() {
-                    let parents = std::iter::successors(path::parent(&path), |it| path::parent(it));
-                    needed.extend(parents.take_while(|it| it.len() > 1).map(str::to_owned));
+                    let parents =
+                        std::iter::successors(path::parent(&path), |child| path::parent(child));
+                    needed.extend(parents.take_while(|parent| parent.len() > 1).map(str::to_owned));
                 }
             }
         }

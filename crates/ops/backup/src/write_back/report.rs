@@ -39,27 +39,30 @@ impl<'a> Report<'a> {
         };
         let extras = plan.extras.iter().map(String::as_str).collect();
         let groups = [
-            group("created", "to create", |it| it == Action::Create),
-            group("finished", "to finish, from an interrupted run", |it| {
-                matches!(it, Action::Finish { .. })
+            group("created", "to create", |action| action == Action::Create),
+            group("finished", "to finish, from an interrupted run", |action| {
+                matches!(action, Action::Finish { .. })
             }),
-            group("overwritten", "to overwrite", |it| matches!(it, Action::Overwrite { .. })),
+            group("overwritten", "to overwrite", |action| {
+                matches!(action, Action::Overwrite { .. })
+            }),
             Group { key: "deleted", heading: "to delete", paths: extras },
-            group("kept", "with other data or ACLs, kept unless you pass --overwrite", |it| {
-                it == Action::Keep
+            group("kept", "with other data or ACLs, kept unless you pass --overwrite", |action| {
+                action == Action::Keep
             }),
-            group("unreadable", "kept, because these credentials cannot read them", |it| {
-                it == Action::Unreadable
+            group("unreadable", "kept, because these credentials cannot read them", |action| {
+                action == Action::Unreadable
             }),
-            group("blocked", "left out, because an ephemeral node is in the way", |it| {
-                it == Action::Blocked
+            group("blocked", "left out, because an ephemeral node is in the way", |action| {
+                action == Action::Blocked
             }),
         ];
         let advanced = || plan.nodes().filter(|(index, _, _)| plan.advances(*index));
         let log_bytes = |(index, node, _): (usize, &super::Node, _)| {
             u64::from(plan.steps[index]) * (STEP_LOG_BYTES + 2 * node.path.len() as u64)
         };
-        let (counters, counter_log_bytes) = (advanced().count(), advanced().map(log_bytes).sum());
+        let counters = advanced().count();
+        let counter_log_bytes = advanced().map(log_bytes).sum();
         Report { plan, origin, groups, counters, counter_log_bytes }
     }
 
@@ -90,7 +93,7 @@ impl<'a> Report<'a> {
     /// `warnings` is `None` if the plan was not carried out.
     pub fn result_text(&self, warnings: Option<&[String]>) -> String {
         let [created, finished, overwritten, deleted, ..] =
-            self.groups.each_ref().map(|it| it.paths.len());
+            self.groups.each_ref().map(|group| group.paths.len());
         if warnings.is_some() {
             let created = created + finished;
             format!("Restored: {created} created, {overwritten} overwritten, {deleted} deleted.")
@@ -103,7 +106,9 @@ impl<'a> Report<'a> {
 
     pub fn plan_text(&self) -> String {
         let mut lines = vec![self.origin.text.clone()];
-        for Group { heading, paths, .. } in self.groups.iter().filter(|it| !it.paths.is_empty()) {
+        for Group { heading, paths, .. } in
+            self.groups.iter().filter(|group| !group.paths.is_empty())
+        {
             lines.push(format!("{} {heading}:", counted(paths.len(), "node")));
             let shown = &paths[..paths.len().min(self.paths_shown())];
             lines.extend(shown.iter().map(|path| format!("  {}", escape_controls(path))));

@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 
 use client::{Client, ErrorCode};
+use ops::Failure;
 use ops::runtime::wait_for;
-use ops::{Failure, counted};
 use serde_json::Value;
 
 use super::plan::{self, Action, Plan};
@@ -91,10 +91,13 @@ pub(crate) fn restore_once(
     drop(replies);
     let is_restored = |action| matches!(action, Action::Create | Action::Finish { .. });
     let mut ancestors = plan.nodes().take(subtree.top);
-    if ancestors.any(|(_, node, it)| is_restored(it) && hidden_ancestors.contains(&&*node.path)) {
+    if ancestors
+        .any(|(_, node, action)| is_restored(action) && hidden_ancestors.contains(&&*node.path))
+    {
         return Err(forbidden(&format!("the parents of {}", subtree.nodes[subtree.top].path)));
     }
-    let (report, mut warnings) = (Report::new(&plan, origin), None);
+    let report = Report::new(&plan, origin);
+    let mut warnings = None;
     if !args.dry_run {
         args.check_whole(&report.shortfalls(), "nothing was changed", "partial=true")?;
     }

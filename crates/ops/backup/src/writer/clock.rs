@@ -26,7 +26,8 @@ impl Clock {
         unproven_max: Duration,
     ) -> Self {
         let stored = manifest.elapsed.clone().unwrap_or_default();
-        let same = server.filter(|it| it.process.is_some() && it.process == stored.process);
+        let same =
+            server.filter(|server| server.process.is_some() && server.process == stored.process);
         let pause_ms = match (same, manifest.ranges.last()) {
             (Some(server), _) => server.uptime_ms.saturating_sub(stored.uptime_ms),
             (None, None) => 0,
@@ -69,7 +70,8 @@ pub(super) fn host_ms() -> i64 {
 
 /// Gives a backup of an earlier release its clock, from its times up to the present.
 pub(super) fn reconstruct(manifest: &mut Manifest, now_ms: i64) {
-    let (mut elapsed_ms, mut latest_ms) = (0, None);
+    let mut elapsed_ms = 0;
+    let mut latest_ms = None;
     let mut advance = |time_ms: i64| {
         let time_ms = time_ms.min(now_ms).max(latest_ms.unwrap_or(i64::MIN));
         let step_ms = time_ms.saturating_sub(latest_ms.replace(time_ms).unwrap_or(time_ms));
@@ -126,7 +128,7 @@ mod tests {
         range.until_ms = MONTH_MS;
         let mut manifest = Manifest { ranges: vec![range], ..Manifest::default() };
         reconstruct(&mut manifest, 150);
-        let found = manifest.ranges[0].snapshots.iter().map(|it| it.elapsed_ms);
+        let found = manifest.ranges[0].snapshots.iter().map(|snapshot| snapshot.elapsed_ms);
         assert_eq!(Vec::from_iter(found), [0, 10, 10, 30]);
         assert_eq!(manifest.elapsed.unwrap().ms, 50);
     }

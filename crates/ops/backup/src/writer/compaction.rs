@@ -55,19 +55,26 @@ fn merged(parts: &[Segment]) -> Segment {
 
 /// No group reaches beyond a snapshot, so that what is older can be pruned.
 fn next_group(range: &Range) -> Option<ops::Range<usize>> {
-    let (mut start, mut bytes, mut level_start) = (0, 0, 0);
+    let mut start = 0;
+    let mut bytes = 0;
+    let mut level_start = 0;
     for (index, segment) in range.segments.iter().enumerate() {
         let is_final = segment.file.bytes >= FINAL_BYTES;
         bytes += segment.file.bytes;
-        let next_snapshot = range.snapshots.partition_point(|it| it.zxid <= segment.after);
-        let has_snapshot =
-            range.snapshots.get(next_snapshot).is_some_and(|it| it.zxid <= segment.last);
+        let next_snapshot =
+            range.snapshots.partition_point(|snapshot| snapshot.zxid <= segment.after);
+        let has_snapshot = range
+            .snapshots
+            .get(next_snapshot)
+            .is_some_and(|snapshot| snapshot.zxid <= segment.last);
         if is_final || has_snapshot || bytes >= MERGED_BYTES {
             let end = if is_final { index } else { index + 1 };
             if end - start > 1 {
                 return Some(start..end);
             }
-            (start, bytes, level_start) = (index + 1, 0, index + 1);
+            start = index + 1;
+            bytes = 0;
+            level_start = index + 1;
         } else if segment.level != range.segments[level_start].level {
             level_start = index;
         } else if index + 1 - level_start == FAN_IN {

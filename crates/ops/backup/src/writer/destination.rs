@@ -105,9 +105,12 @@ impl Destination {
                 consent::obtain(&*self.store, &removal, &pruned, agree, &*self.observer)?;
             }
             self.store.check_swaps()?;
-            (self.manifest, self.retention) = (manifest, Some(retention));
+            self.manifest = manifest;
+            self.retention = Some(retention);
         }
-        self.retention.iter_mut().for_each(|it| it.clock.observe(status.clock.as_ref()));
+        self.retention
+            .iter_mut()
+            .for_each(|retention| retention.clock.observe(status.clock.as_ref()));
         Ok(())
     }
 
@@ -118,7 +121,10 @@ impl Destination {
     /// Whether even the newest snapshot is older than `--keep`.
     pub(super) fn is_all_expired(&self) -> bool {
         let newest = self.manifest.ranges.last().and_then(|range| range.snapshots.last());
-        self.retention.as_ref().zip(newest).is_some_and(|(it, newest)| it.is_expired(newest))
+        self.retention
+            .as_ref()
+            .zip(newest)
+            .is_some_and(|(retention, newest)| retention.is_expired(newest))
     }
 
     pub fn observer(&self) -> &Arc<dyn Observer> {
@@ -163,7 +169,12 @@ impl Destination {
     fn unlisted(&self) -> Result<Vec<String>> {
         let listed: HashSet<_> = self.manifest.files().map(|file| &file.name).collect();
         let is_own = |name: &String| manifest::owner(name) == Some(&self.manifest.id);
-        Ok(self.store.list()?.into_keys().filter(|it| is_own(it) && !listed.contains(it)).collect())
+        Ok(self
+            .store
+            .list()?
+            .into_keys()
+            .filter(|name| is_own(name) && !listed.contains(name))
+            .collect())
     }
 
     /// Expired files have to go before the manifest that drops them can be written.
@@ -179,7 +190,7 @@ impl Destination {
         let mut pruned = next.clone();
         let mut expired = self.retention().apply(&mut pruned).files;
         // They stay if the manifest would not fit even then, because the stored one lists them.
-        let freed: u64 = expired.iter().map(|it| it.bytes.next_multiple_of(BLOCK_BYTES)).sum();
+        let freed: u64 = expired.iter().map(|file| file.bytes.next_multiple_of(BLOCK_BYTES)).sum();
         if freed < pruned.encode().len() as u64 {
             expired.clear();
         }
@@ -202,9 +213,10 @@ impl Destination {
 
     /// Lets the next writer begin at once.
     pub fn release(&mut self) -> Result<()> {
-        match self.manifest.writer.as_ref() == Some(&self.writer) {
-            true => self.commit(Manifest { writer: None, ..self.manifest.clone() }),
-            false => Ok(()),
+        if self.manifest.writer.as_ref() == Some(&self.writer) {
+            self.commit(Manifest { writer: None, ..self.manifest.clone() })
+        } else {
+            Ok(())
         }
     }
 
@@ -234,7 +246,8 @@ impl Destination {
         self.note_removal(&removal);
         known.extend(before.files().map(|file| file.name.clone()));
         let listed: HashSet<_> = self.manifest.files().map(|file| &file.name).collect();
-        let dropped: BTreeSet<_> = known.into_iter().filter(|it| !listed.contains(it)).collect();
+        let dropped: BTreeSet<_> =
+            known.into_iter().filter(|name| !listed.contains(name)).collect();
         self.remove(&Vec::from_iter(dropped));
         Ok(())
     }

@@ -96,7 +96,8 @@ struct Writer<'a> {
 
 impl Writer<'_> {
     fn retry(&mut self, servers: &[Admin]) -> Result<()> {
-        let (mut server_backoff, mut destination_backoff) = (SERVER_BACKOFF, DESTINATION_BACKOFF);
+        let mut server_backoff = SERVER_BACKOFF;
+        let mut destination_backoff = DESTINATION_BACKOFF;
         let follows = self.options.follows;
         let mut cause = String::new();
         while !is_stopping() {
@@ -139,7 +140,8 @@ impl Writer<'_> {
 
     /// A new range begins only if no server can continue the last one.
     fn try_servers(&mut self, servers: &[Admin]) -> Result<(), Obstacle> {
-        let (mut with_gap, mut obstacle) = (None, None);
+        let mut with_gap = None;
+        let mut obstacle = None;
         for server in servers.iter().take_while(|_| !is_stopping()) {
             let revision = self.destination.manifest().revision;
             match self.back_up(server, false) {
@@ -179,7 +181,8 @@ impl Writer<'_> {
         let stream = self.resume(server, &status)?;
         self.destination.claim()?;
         if self.options.follows {
-            let (last, name) = (self.destination.range().last, server.name());
+            let last = self.destination.range().last;
+            let name = server.name();
             self.destination.observer().note(&format!("following {name} from {last}"));
             self.reported = None;
         }
@@ -225,7 +228,8 @@ impl Writer<'_> {
                 return Err(self.foreign(server, "its snapshot is not newer than the backup"));
             }
         };
-        let (last, until_ms) = (taken.snapshot.zxid, taken.snapshot.time_ms);
+        let last = taken.snapshot.zxid;
+        let until_ms = taken.snapshot.time_ms;
         let elapsed_ms = self.destination.retention().clock.now_ms();
         manifest.ranges.push(Range {
             snapshots: vec![Snapshot { elapsed_ms, ..taken.snapshot }],
@@ -235,7 +239,8 @@ impl Writer<'_> {
             last_digest: taken.tree_digest,
             until_ms,
         });
-        (manifest.ensemble, manifest.history) = (status.ensemble.clone(), status.history.clone());
+        manifest.ensemble = status.ensemble.clone();
+        manifest.history = status.history.clone();
         self.destination.commit(manifest)?;
         if let Some(after) = gap_after {
             let message = format!(
@@ -271,7 +276,8 @@ impl Writer<'_> {
         // A standalone server replays its old logs onto a snapshot that was copied from elsewhere.
         // A mismatch from before the backup's snapshot is in both trees.
         if let Some(Position(mismatch)) = status.digest_mismatch.filter(|_| status.is_standalone)
-            && (self.other_id(status).is_some() || snapshots.iter().all(|it| it.zxid < mismatch))
+            && (self.other_id(status).is_some()
+                || snapshots.iter().all(|snapshot| snapshot.zxid < mismatch))
         {
             return Err(foreign(format!("its tree has a digest mismatch at {mismatch}")));
         }
@@ -285,15 +291,18 @@ impl Writer<'_> {
             Ok(stream) if stream.last_header.is_some() && last_header.is_some() => {}
             // A server that did not answer may have that transaction.
             Err(error) if error.is_transient() => {}
-            _ => self.other_id(status).map_or(Ok(()), |it| Err(foreign(it.to_owned())))?,
+            _ => self
+                .other_id(status)
+                .map_or(Ok(()), |evidence| Err(foreign(evidence.to_owned())))?,
         }
         opened.map_err(|error| match &error {
             AdminError::Refused { status: StatusCode::GONE, .. } => Obstacle::Gap,
             AdminError::Refused { status: StatusCode::CONFLICT, body, .. } => {
                 let may_lag = body["applied"].is_string() && !status.is_standalone;
-                match may_lag {
-                    true => Obstacle::Temporary(error.into()),
-                    false => foreign(format!("it has no transaction {last}")),
+                if may_lag {
+                    Obstacle::Temporary(error.into())
+                } else {
+                    foreign(format!("it has no transaction {last}"))
                 }
             }
             _ => Error::from(error).into(),

@@ -32,9 +32,12 @@ impl Retention {
     ) -> Self {
         let host_ms = clock::host_ms();
         let mut is_shorter =
-            keep.is_some_and(|keep| manifest.keep_ms.is_none_or(|it| ms(keep) < it));
+            keep.is_some_and(|keep| manifest.keep_ms.is_none_or(|before_ms| ms(keep) < before_ms));
         if manifest.elapsed.is_none() {
-            clock::reconstruct(manifest, server.map_or(host_ms, |it| it.time_ms.min(host_ms)));
+            clock::reconstruct(
+                manifest,
+                server.map_or(host_ms, |server| server.time_ms.min(host_ms)),
+            );
             // An earlier release has not recorded its --keep.
             is_shorter &= !may_have_kept(manifest, keep);
         }
@@ -62,7 +65,8 @@ impl Retention {
         let now_ms = manifest.elapsed.insert(elapsed).ms;
         let Some(keep_ms) = self.keep.map(ms) else {
             // One run without --keep must not make the next scheduled one ask; many runs do.
-            let (all, keep_ms) = (manifest.snapshots().count(), manifest.keep_ms);
+            let all = manifest.snapshots().count();
+            let keep_ms = manifest.keep_ms;
             let spares_most =
                 |keep_ms: &i64| 2 * prune(&mut manifest.clone(), now_ms - keep_ms).snapshots <= all;
             manifest.keep_ms = keep_ms.filter(spares_most);
@@ -113,12 +117,13 @@ fn snapshot_interval(keep: Option<Duration>) -> Duration {
 /// Whether the last write has left the backup as one with this period would have.
 fn may_have_kept(manifest: &Manifest, keep: Option<Duration>) -> bool {
     let then_ms = manifest.elapsed.as_ref().map_or(0, |elapsed| elapsed.ms);
-    let is_due = manifest.ranges.last().is_some_and(|it| is_snapshot_due(it, keep, then_ms));
-    !is_due && keep.is_none_or(|it| prune(&mut manifest.clone(), then_ms - ms(it)).snapshots == 0)
+    let is_due = manifest.ranges.last().is_some_and(|range| is_snapshot_due(range, keep, then_ms));
+    !is_due
+        && keep.is_none_or(|keep| prune(&mut manifest.clone(), then_ms - ms(keep)).snapshots == 0)
 }
 
 fn is_snapshot_due(range: &Range, keep: Option<Duration>, now_ms: i64) -> bool {
-    let Some(newest) = range.snapshots.last().filter(|it| it.zxid < range.last) else {
+    let Some(newest) = range.snapshots.last().filter(|snapshot| snapshot.zxid < range.last) else {
         return false;
     };
     let since = range.segments.iter().rev().take_while(|segment| segment.after >= newest.zxid);
@@ -129,7 +134,8 @@ fn is_snapshot_due(range: &Range, keep: Option<Duration>, now_ms: i64) -> bool {
 
 /// Drops all before the last snapshot that was there at `cutoff_ms`.
 fn prune(manifest: &mut Manifest, cutoff_ms: i64) -> Removal {
-    let older = manifest.snapshots().take_while(|it| it.elapsed_ms <= cutoff_ms).count();
+    let older =
+        manifest.snapshots().take_while(|snapshot| snapshot.elapsed_ms <= cutoff_ms).count();
     let Some(expired @ 1..) = older.checked_sub(1) else { return Removal::default() };
     let mut files: Vec<File> = manifest.files().cloned().collect();
     manifest.drop_snapshots(expired);
@@ -193,7 +199,7 @@ mod tests {
             let mut manifest = nine_hours();
             clock::reconstruct(&mut manifest, i64::MAX);
             let elapsed = Some(Elapsed { ms: (9 + pause_hours) * HOUR_MS, ..Elapsed::default() });
-            Manifest { keep_ms: keep_hours.map(|it| it * HOUR_MS), elapsed, ..manifest }
+            Manifest { keep_ms: keep_hours.map(|hours| hours * HOUR_MS), elapsed, ..manifest }
         };
         assert!(asks(recorded(Some(8), 0), 1) && asks(recorded(None, 0), 1));
         assert!(!asks(recorded(Some(8), 0), 6) && !asks(recorded(None, 0), 6));

@@ -79,7 +79,8 @@ impl<'a> Shipper<'a> {
     pub fn run(mut self, stream: LogStream) -> Result<()> {
         self.ship(stream)?;
         if !self.options.follows && self.is_snapshot_due() {
-            let (store, manifest) = (self.destination.store(), self.destination.manifest());
+            let store = self.destination.store();
+            let manifest = self.destination.manifest();
             if let Some(taken) =
                 snapshot::take(self.server, store, manifest, self.destination.observer().as_ref())?
             {
@@ -163,7 +164,8 @@ impl<'a> Shipper<'a> {
         self.reach(header.time_ms);
         segment::append(&mut self.buffer, txn);
         txn.clone_into(&mut self.last_txn);
-        (self.last, self.time_ms) = (Some(header), self.time_ms.max(header.time_ms));
+        self.last = Some(header);
+        self.time_ms = self.time_ms.max(header.time_ms);
         Ok(())
     }
 
@@ -184,14 +186,15 @@ impl<'a> Shipper<'a> {
         let segment = self.write_segment(&manifest)?;
         let range = manifest.ranges.last_mut().expect("a range begins before its log is read");
         if let Some((segment, header)) = segment {
-            (range.last, range.last_header) = (segment.last, Some(txn_header::to_hex(&header)));
+            range.last = segment.last;
+            range.last_header = Some(txn_header::to_hex(&header));
             range.last_digest = tree_digest(&self.last_txn);
             range.segments.push(segment);
         }
         range.until_ms = self.until_ms;
         let taken = self.taken.take_if(|snapshot| snapshot.zxid <= range.last);
-        let (has_snapshot, elapsed_ms) =
-            (taken.is_some(), self.destination.retention().clock.now_ms());
+        let has_snapshot = taken.is_some();
+        let elapsed_ms = self.destination.retention().clock.now_ms();
         range.snapshots.extend(taken.map(|snapshot| Snapshot { elapsed_ms, ..snapshot }));
         self.destination.commit(manifest)?;
         if has_snapshot {
@@ -230,7 +233,8 @@ impl<'a> Shipper<'a> {
         }
         let is_idle = self.taking.is_none() && self.taken.is_none();
         if self.options.follows && is_idle && self.is_snapshot_due() && self.attempts.begin() {
-            let (server, store) = (self.server.clone(), self.destination.store().clone());
+            let server = self.server.clone();
+            let store = self.destination.store().clone();
             let manifest = self.destination.manifest().clone();
             let take = move || snapshot::take(&server, &store, &manifest, observer.as_ref());
             self.taking = Some(thread::spawn(take));

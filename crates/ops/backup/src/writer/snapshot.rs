@@ -72,7 +72,8 @@ pub(super) fn take(
     let suffix = storage::compression_of(&description.name).suffix();
     let name = manifest.file_name("snapshot", description.zxid) + suffix;
     let mut progress = observer.progress(Unit::SnapshotBytesCopied, Some(description.bytes));
-    let (mut bytes, mut crc) = (0, crc32fast::Hasher::new());
+    let mut bytes = 0;
+    let mut crc = crc32fast::Hasher::new();
     store.create(&name, &mut || {
         let chunk = if is_stopping() { None } else { body.next_chunk()? };
         let Some(chunk) = chunk else {

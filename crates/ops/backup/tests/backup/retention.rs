@@ -57,9 +57,10 @@ fn no_clock_step_removes_a_point_or_causes_a_snapshot() {
             }
             let mut client = connect(server.client_addr());
             client.create("/a/n", b"", 2).unwrap();
-            match follows {
-                true => shell.await_backup("b", client.last_zxid()),
-                false => drop(shell.run("backup --to b --keep 7d")),
+            if follows {
+                shell.await_backup("b", client.last_zxid());
+            } else {
+                drop(shell.run("backup --to b --keep 7d"));
             }
             // The end of the range is the server's time, so the step has taken effect.
             eventually(|| {

@@ -29,15 +29,15 @@ fn ports(evidence: &Evidence) -> Vec<(String, &CertificateDates)> {
 }
 
 pub(super) fn dates(evidence: &Evidence) -> Vec<Problem> {
-    let (mut problems, mut reported) = (Vec::new(), Vec::new());
+    let mut problems = Vec::new();
+    let mut reported = Vec::new();
     for (address, dates) in ports(evidence) {
         let Some((certificate, flaw)) = worst(dates) else { continue };
-        let next = match certificate.is_always_checked {
-            true => show_certificate(&address, "-issuer -dates"),
-            false => {
-                let connect = format!("openssl s_client -showcerts -connect {}", quote(&address));
-                format!("{connect} < /dev/null | {}", show_chain("/dev/stdin"))
-            }
+        let next = if certificate.is_always_checked {
+            show_certificate(&address, "-issuer -dates")
+        } else {
+            let connect = format!("openssl s_client -showcerts -connect {}", quote(&address));
+            format!("{connect} < /dev/null | {}", show_chain("/dev/stdin"))
         };
         problems.push(problem(certificate, flaw, address, next));
         reported.push((&certificate.subject, certificate.end_s));
@@ -66,8 +66,11 @@ fn worst(dates: &CertificateDates) -> Option<(&Validity, Flaw)> {
         left_s @ 0..CERTIFICATE_MIN_S => Some(Flaw::Expires { days: left_s / DAY_S }),
         _ => None,
     };
-    let flawed = dates.certificates.iter().filter_map(|it| Some((it, flaw(it)?)));
-    flawed.min_by_key(|&(it, flaw)| (severity(it, flaw), !it.is_always_checked))
+    let flawed =
+        dates.certificates.iter().filter_map(|certificate| Some((certificate, flaw(certificate)?)));
+    flawed.min_by_key(|&(certificate, flaw)| {
+        (severity(certificate, flaw), !certificate.is_always_checked)
+    })
 }
 
 fn severity(certificate: &Validity, flaw: Flaw) -> Severity {
@@ -116,7 +119,8 @@ pub(super) fn host(evidence: &Evidence) -> Vec<Problem> {
             }
         };
         let unless = if refused.are_settings_known { "" } else { " with default settings" };
-        let (id, mismatch) = (refused.id, &refused.mismatch);
+        let id = refused.id;
+        let mismatch = &refused.mismatch;
         let what = format!("the other servers refuse server {id}{unless}: {}", mismatch.cause());
         Problem::new(Severity::Risk, place, what, next)
             .fix(format!("Before you upgrade or restart, {}.", mismatch.advice()))

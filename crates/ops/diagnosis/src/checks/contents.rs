@@ -26,14 +26,14 @@ fn each(
 fn inspect(evidence: &Evidence, data: &DataFiles, command: &str, node: &str) -> String {
     let port = evidence.config_of(data).and_then(|config| Some(config.client_address()?.1));
     let mut serving = evidence.servers.iter().filter(|server| server.is_serving());
-    let server = serving.find(|it| Some(it.port) == port && it.tls.is_none());
+    let server = serving.find(|server| Some(server.port) == port && server.tls.is_none());
     let installation = &evidence.installation;
     match (server, data.history.snapshot_zxid()) {
         (Some(server), _) => {
             let server = quote(&server.address()).into_owned();
             installation.oxkeeper(&format!("cli -server {server} {command} {}", quote(node)))
         }
-        (None, used) => match data.snapshots.iter().find(|it| Some(it.zxid) == used) {
+        (None, used) => match data.snapshots.iter().find(|snapshot| Some(snapshot.zxid) == used) {
             Some(snapshot) => {
                 installation.oxkeeper(&format!("snapshot-summary {} / 2", path(&snapshot.path)))
             }

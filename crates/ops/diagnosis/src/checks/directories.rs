@@ -13,12 +13,15 @@ use crate::shell::{move_into, path};
 pub(super) fn mixed_up(evidence: &Evidence) -> Vec<Problem> {
     let mut found = Vec::new();
     for data in evidence.data.iter().filter(|data| data.dirs.log_dir() != data.dirs.snap_dir()) {
-        let (snap_dir, log_dir) = (data.dirs.snap_dir(), data.dirs.log_dir());
+        let snap_dir = data.dirs.snap_dir();
+        let log_dir = data.dirs.log_dir();
         let snapshots = storage::snapshots(&OsVfs, &log_dir).unwrap_or_default();
         let logs = storage::logs(&OsVfs, &snap_dir).unwrap_or_default();
         let mut add = |files: &[NamedFile], what: &str, prefix: &str, from: &Path, to: &Path| {
             let Some(first) = files.first() else { return };
-            let (parent, from, to) = (path(to.parent().unwrap_or(to)), path(from), path(to));
+            let parent = path(to.parent().unwrap_or(to));
+            let from = path(from);
+            let to = path(to);
             let mut cure = format!("mkdir -p {to} && mv -n {from}/{prefix}.* {to}/");
             if evidence.installation.user.is_root() {
                 cure += &format!(" && chown --reference={from} {to}");

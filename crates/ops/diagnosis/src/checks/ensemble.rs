@@ -44,7 +44,11 @@ fn voters_up(evidence: &Evidence) -> Option<(usize, usize)> {
         return None;
     }
     let up = match evidence.list() {
-        Some(_) => evidence.members().iter().filter(|it| it.is_voter && it.is_running()).count(),
+        Some(_) => evidence
+            .members()
+            .iter()
+            .filter(|member| member.is_voter && member.is_running())
+            .count(),
         None => servers.iter().filter(|server| server.is_zookeeper()).count(),
     };
     Some((up, voters))
@@ -66,7 +70,9 @@ pub(super) fn no_leader(evidence: &Evidence) -> Vec<Problem> {
     let members = evidence.members();
     let mut what =
         format!("{up} of {voters} voters are running, but they have not formed a quorum");
-    if let Some(found) = evidence.servers.iter().find_map(|it| reported(evidence, it, &what)) {
+    if let Some(found) =
+        evidence.servers.iter().find_map(|server| reported(evidence, server, &what))
+    {
         return vec![found];
     }
     if let Some(data) = evidence.data.iter().find(|data| is_damaged(data)) {
@@ -78,8 +84,11 @@ pub(super) fn no_leader(evidence: &Evidence) -> Vec<Problem> {
     }
     let mut ports = member_ports(evidence);
     // A rejected quorum port looks like one that nobody has opened yet.
-    if members.iter().filter(|it| it.is_voter && it.is_election_port_open()).count() == up {
-        ports = members.iter().filter_map(|it| Some(it.port(Purpose::Quorum)?.port)).collect();
+    if members.iter().filter(|member| member.is_voter && member.is_election_port_open()).count()
+        == up
+    {
+        ports =
+            members.iter().filter_map(|member| Some(member.port(Purpose::Quorum)?.port)).collect();
         what += "; their election ports can be reached, so their quorum ports are blocked, or \
                  their data is damaged, lost or of different ensembles";
     }
@@ -138,7 +147,8 @@ pub(super) fn no_quorum(evidence: &Evidence) -> Vec<Problem> {
     fix += " If they are lost for good, see `oxkeeper member recover --help`.";
     let running = members.iter().find(|member| member.is_running());
     let answering = evidence.servers.iter().find(|server| server.is_zookeeper());
-    let place = running.map(|it| format!("server {}", it.id)).or(answering.map(Server::address));
+    let place =
+        running.map(|member| format!("server {}", member.id)).or(answering.map(Server::address));
     vec![Problem::new(Severity::Broken, place.unwrap_or_default(), what, probe).fix(fix)]
 }
 
@@ -172,7 +182,8 @@ pub(super) fn cut_off(evidence: &Evidence) -> Vec<Problem> {
     let Some((servers, _)) = members(evidence) else { return Vec::new() };
     let Some(leader) = leaders(&servers).first().copied() else { return Vec::new() };
     let members = evidence.members();
-    let is_leader = |it: &&MemberState<'_>| it.server.is_some_and(|its| std::ptr::eq(its, leader));
+    let is_leader =
+        |member: &&MemberState<'_>| member.server.is_some_and(|its| std::ptr::eq(its, leader));
     let quorum = members.iter().find(is_leader).and_then(|member| member.port(Purpose::Quorum));
     let cut_off = servers.iter().filter(|server| server.is_zookeeper() && !server.is_serving());
     let found = |server: &&Server| {
@@ -223,8 +234,9 @@ pub(super) fn not_synced(evidence: &Evidence) -> Vec<Problem> {
         let synced = leader.metric("synced_followers")?;
         let missing = (voters - 1) as f64 - synced;
         // Members that are down have their own findings.
-        let is_down =
-            |it: &&MemberState<'_>| it.server.map_or(!it.is_running(), |it| !it.is_serving());
+        let is_down = |member: &&MemberState<'_>| {
+            member.server.map_or(!member.is_running(), |server| !server.is_serving())
+        };
         let down = evidence.members().iter().filter(is_down).count() as f64;
         (missing > down && evidence.list().is_some()).then(|| {
             let what = format!("{synced} of {} followers are in sync with it", voters - 1);
@@ -246,9 +258,10 @@ pub(super) fn behind(evidence: &Evidence) -> Vec<Problem> {
     };
     let found = |server: &&Server| {
         let zxid = server.zxid()?;
-        let is_behind = match zxid.epoch() < newest.epoch() {
-            true => newest.counter() > BEHIND_IN_OLD_EPOCH_MAX,
-            false => newest.0 - zxid.0 > BEHIND_MAX,
+        let is_behind = if zxid.epoch() < newest.epoch() {
+            newest.counter() > BEHIND_IN_OLD_EPOCH_MAX
+        } else {
+            newest.0 - zxid.0 > BEHIND_MAX
         };
         is_behind.then(|| {
             let what =
@@ -290,7 +303,8 @@ pub(super) fn digests(evidence: &Evidence) -> Vec<Problem> {
     // Java may hash such paths in its locale's encoding. Oxkeeper allows for that as it follows.
     let count = |server: &Server| server.metric("non_ascii_path_count");
     let has_such_paths = evidence.servers.iter().filter_map(count).any(|count| count > 0.0);
-    let mut servers = evidence.servers.iter().filter(|it| !has_such_paths || count(it).is_some());
+    let mut servers =
+        evidence.servers.iter().filter(|server| !has_such_paths || count(server).is_some());
     let Some(first) = servers.next() else { return Vec::new() };
     let known = first.digests();
     let found = |other: &Server| {

@@ -160,7 +160,8 @@ pub(super) fn epochs(evidence: &Evidence) -> Vec<Problem> {
         }
         // A standalone server has made no promises to others, and derives its epochs from its data.
         let epochs = ["currentEpoch", "acceptedEpoch"].map(|name| dir.join(name));
-        let existing = epochs.iter().filter(|file| data.files.iter().any(|it| it.path == **file));
+        let existing =
+            epochs.iter().filter(|file| data.files.iter().any(|listed| listed.path == **file));
         let cure = existing.map(|file| move_aside(data, file)).collect::<Vec<_>>().join(" && ");
         let found = Problem::curable(Severity::Broken, dir.display(), cause(error), cure);
         Some(found.fix("A standalone server needs no epoch files; move them aside."))
@@ -192,7 +193,8 @@ pub(super) fn diverged(evidence: &Evidence) -> Vec<Problem> {
             .iter()
             .find(|(zxid, txn)| known.get(zxid).is_some_and(|ours| ours != *txn));
         let same_end = || {
-            let (a, b) = (first.history.contents()?, other.history.contents()?);
+            let a = first.history.contents()?;
+            let b = other.history.contents()?;
             (a.last_zxid == b.last_zxid && a.digest != b.digest).then_some(a.last_zxid)
         };
         let zxid = differs.map(|(zxid, _)| *zxid).or_else(same_end)?;

@@ -12,7 +12,8 @@ pub(super) fn unknown_server(evidence: &Evidence) -> Vec<Problem> {
     let found = |server: &Server| {
         let is_unknown = matches!(server.reach, Reach::Unresolved(_));
         (is_unknown && evidence.host(&server.host).is_none()).then(|| {
-            let (what, next) = (server.reach.to_string(), show_address(&server.host));
+            let what = server.reach.to_string();
+            let next = show_address(&server.host);
             Problem::new(Severity::Broken, server.address(), what, next)
                 .fix("Correct the name, or add it to DNS or /etc/hosts.")
         })
@@ -23,7 +24,8 @@ pub(super) fn unknown_server(evidence: &Evidence) -> Vec<Problem> {
 /// For a host in the server list.
 pub(super) fn unknown_member(evidence: &Evidence) -> Vec<Problem> {
     let found = |host: &HostName| {
-        let (name, reason) = (&host.host, host.addresses.as_ref().err()?);
+        let name = &host.host;
+        let reason = host.addresses.as_ref().err()?;
         let whose = if is_own(evidence, host) { "this server's own" } else { "the" };
         let what = format!("{whose} host name {name} cannot be resolved ({reason})");
         let fix = format!(
@@ -40,16 +42,19 @@ pub(super) fn loopback(evidence: &Evidence) -> Vec<Problem> {
     if !evidence.hosts.iter().any(HostName::is_remote) {
         return Vec::new();
     }
-    let listens_everywhere = evidence.configs.iter().any(|it| it.listens_on_all_addresses());
+    let listens_everywhere =
+        evidence.configs.iter().any(|config| config.listens_on_all_addresses());
     let found = |host: &HostName| {
-        let (name, address) = (&host.host, host.address().filter(IpAddr::is_loopback)?);
+        let name = &host.host;
+        let address = host.address().filter(IpAddr::is_loopback)?;
         let is_own = is_own(evidence, host);
         if evidence.configs.is_empty() || (is_own && listens_everywhere) {
             return None;
         }
-        let consequence = match is_own {
-            true => "this server listens on loopback only and the others cannot connect to it",
-            false => "this server connects to its own host instead of that member",
+        let consequence = if is_own {
+            "this server listens on loopback only and the others cannot connect to it"
+        } else {
+            "this server connects to its own host instead of that member"
         };
         let what = format!("{name} resolves to {address} here, so {consequence}");
         let found = Problem::new(Severity::Broken, place(evidence).0, what, show_address(name));

@@ -43,7 +43,8 @@ pub(super) fn disk_full(evidence: &Evidence) -> Vec<Problem> {
             (_, Some(free)) => format!("only {free} inodes are free"),
             _ => return None,
         };
-        let (logs, snapshots) = (path(&data.dirs.data_log_dir), path(&data.dirs.data_dir));
+        let logs = path(&data.dirs.data_log_dir);
+        let snapshots = path(&data.dirs.data_dir);
         // If the history does not load, the old files are needed to recover it.
         let can_purge = data.snapshots.len() > 3 && data.history.contents().is_some();
         let purge = evidence.installation.oxkeeper(&format!("purge {logs} {snapshots} -n 3"));
@@ -98,7 +99,8 @@ fn set_kernel_value(evidence: &Evidence, file: &str, value: &str) -> String {
 
 pub(super) fn memory(evidence: &Evidence) -> Vec<Problem> {
     let found = |data: &DataFiles| {
-        let (total, needed) = (evidence.machine.memory_bytes?, data.memory_forecast_bytes());
+        let total = evidence.machine.memory_bytes?;
+        let needed = data.memory_forecast_bytes();
         // A running server has already allocated its share.
         let available = match data.user {
             Some(_) => total,

@@ -20,7 +20,8 @@ pub(super) fn id_missing(evidence: &Evidence) -> Vec<Problem> {
         let directory = config.directory("dataDir")?;
         let file = directory.path.join("myid");
         // A file that cannot be read, or that is in the intended directory, has another finding.
-        let is_denied = file.try_exists().is_err_and(|it| it.kind() == ErrorKind::PermissionDenied);
+        let is_denied =
+            file.try_exists().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
         let is_there = config.my_id().map_or(is_denied || file.exists(), |text| !text.is_empty());
         if !config.is_member() || is_there || directory.has_myid_elsewhere {
             return None;
@@ -44,9 +45,10 @@ fn id_finding(
     let installation = &evidence.installation;
     let dir = file.parent().unwrap_or(file);
     let cure = id.map(|id| {
-        let write = match file.exists() && !crate::system::may_write(file, installation.user.uid) {
-            true => format!("echo {id} | {}", installation.as_root(&format!("tee {}", path(file)))),
-            false => format!("echo {id} > {}", path(file)),
+        let write = if file.exists() && !crate::system::may_write(file, installation.user.uid) {
+            format!("echo {id} | {}", installation.as_root(&format!("tee {}", path(file))))
+        } else {
+            format!("echo {id} > {}", path(file))
         };
         match (dir.exists(), path(dir)) {
             (true, _) => write,
@@ -99,7 +101,7 @@ pub(super) fn id_wrong(evidence: &Evidence) -> Vec<Problem> {
         };
         let what = format!("myid is {written}, but the server list has only {known}");
         // With data or a dynamic list, it may be a member whose line was lost or removed.
-        let is_new = config.directory("dataDir").is_none_or(|it| it.with_data.is_empty());
+        let is_new = config.directory("dataDir").is_none_or(|dir| dir.with_data.is_empty());
         let id = id.filter(|_| is_new && config.value("dynamicConfigFile").is_none());
         let fix =
             format!("Add the line server.{written}=HOST:2888:3888 on every host, or correct myid.");
@@ -116,11 +118,12 @@ fn of_another_host(
     member: &Member,
 ) -> Option<Problem> {
     let is_remote =
-        |at: &config::PeerAddress| evidence.host(&at.host).is_some_and(|it| it.is_remote());
+        |at: &config::PeerAddress| evidence.host(&at.host).is_some_and(|host| host.is_remote());
     if !member.addresses.iter().all(is_remote) {
         return None;
     }
-    let (id, host) = (member.id, &member.addresses.first()?.host);
+    let id = member.id;
+    let host = &member.addresses.first()?.host;
     let what =
         format!("myid is {id}, but server.{id} is {host}, which is not an address of this host");
     if let Some(own) = certain_id(evidence, config) {

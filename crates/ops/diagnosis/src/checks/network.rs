@@ -44,15 +44,19 @@ pub(super) fn unreachable(evidence: &Evidence) -> Vec<Problem> {
         let member = member_at(&members, server);
         let mut ports = vec![server.port];
         ports.extend(member.iter().flat_map(|member| &member.ports).map(|port| port.port));
-        let who = member.map_or_else(|| "the server".to_owned(), |it| format!("server {}", it.id));
-        let cause = match server.reach.is_filtered() {
-            true => "its host is down, or a firewall blocks it",
-            false => "it is not running, or a firewall rejects connections",
+        let who = member
+            .map_or_else(|| "the server".to_owned(), |member| format!("server {}", member.id));
+        let cause = if server.reach.is_filtered() {
+            "its host is down, or a firewall blocks it"
+        } else {
+            "it is not running, or a firewall rejects connections"
         };
         let what = format!("{who} cannot be reached ({}): {cause}", server.reach);
         let fix = format!("Start it. If it is running, {}.", open_ports(&ports, &server.host));
         let probe = probe_port(&server.host, server.port);
-        let cure = member.filter(|it| it.looks_stopped()).and_then(|it| start(evidence, it));
+        let cure = member
+            .filter(|member| member.looks_stopped())
+            .and_then(|member| start(evidence, member));
         Problem::new(Severity::Broken, server.address(), what, probe)
             .fix(fix)
             .cure(cure)
@@ -63,7 +67,8 @@ pub(super) fn unreachable(evidence: &Evidence) -> Vec<Problem> {
 
 /// A command that starts a member, if its configuration is known or can be assumed.
 fn start(evidence: &Evidence, member: &MemberState<'_>) -> Option<String> {
-    let (installation, host) = (&evidence.installation, evidence.host(&member.host)?);
+    let installation = &evidence.installation;
+    let host = evidence.host(&member.host)?;
     if host.is_remote() {
         return installation.start_on(&member.host, evidence.configs.first());
     }
@@ -79,7 +84,8 @@ fn all_stopped(evidence: &Evidence, servers: &[&Server]) -> Vec<Problem> {
     let had_data = evidence.data.iter().any(|data| data.has_history());
     let weight = if had_data { Severity::Broken } else { Severity::Hint };
     let names: Vec<String> = servers.iter().map(|server| server.address()).collect();
-    let starts = evidence.configs.iter().map(|it| evidence.installation.control("start", it));
+    let starts =
+        evidence.configs.iter().map(|config| evidence.installation.control("start", config));
     let cure = starts.collect::<Option<Vec<_>>>().map(|starts| starts.join(" && "));
     let probe = probe_port(&first.host, first.port);
     let found = Problem::new(weight, names.join(", "), "no server is running there", probe);
@@ -89,7 +95,8 @@ fn all_stopped(evidence: &Evidence, servers: &[&Server]) -> Vec<Problem> {
 /// An unreachable client port of a member that is known to be running.
 pub(super) fn client_port(evidence: &Evidence) -> Vec<Problem> {
     let found = |member: MemberState<'_>| {
-        let server = member.server.filter(|it| member.is_running() && is_closed(&it.reach))?;
+        let server =
+            member.server.filter(|server| member.is_running() && is_closed(&server.reach))?;
         let what = format!(
             "server {} is running, but its client port cannot be reached ({}): {}",
             member.id,
@@ -109,16 +116,20 @@ pub(super) fn client_port(evidence: &Evidence) -> Vec<Problem> {
 /// Every running member listens on its election port.
 pub(super) fn election_port(evidence: &Evidence) -> Vec<Problem> {
     let is_any_running = evidence.members().iter().any(MemberState::is_running);
-    closed_ports(evidence, Purpose::Election, |member, port| match member.is_running() {
-        true if port.reach.is_filtered() => Some("a firewall blocks it"),
-        true => Some(
-            "a firewall rejects it, or that host's /etc/hosts lacks its own name or maps it to \
+    closed_ports(evidence, Purpose::Election, |member, port| {
+        if port.reach.is_filtered() && (member.is_running() || member.is_host_up()) {
+            Some("a firewall blocks it")
+        } else if member.is_running() {
+            Some(
+                "a firewall rejects it, or that host's /etc/hosts lacks its own name or maps it to \
              127.0.1.1",
-        ),
-        false if port.reach.is_filtered() && member.is_host_up() => Some("a firewall blocks it"),
-        // It is reported by its client port.
-        false if member.server.is_some() => None,
-        false => is_any_running.then_some("it is not running, or a firewall blocks it"),
+            )
+        } else if member.server.is_some() {
+            // It is reported by its client port.
+            None
+        } else {
+            is_any_running.then_some("it is not running, or a firewall blocks it")
+        }
     })
 }
 
@@ -140,7 +151,8 @@ fn closed_ports(
     let kind = if purpose == Purpose::Election { "election" } else { "quorum" };
     let mut found = Vec::new();
     for member in evidence.members() {
-        let closed = member.ports.iter().filter(|it| it.purpose == purpose && is_closed(&it.reach));
+        let closed =
+            member.ports.iter().filter(|port| port.purpose == purpose && is_closed(&port.reach));
         for port in closed {
             let Some(cause) = judge(&member, port) else { continue };
             let PeerPort { id, host, port, reach, .. } = port;

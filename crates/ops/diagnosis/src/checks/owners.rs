@@ -27,7 +27,8 @@ fn finding(evidence: &Evidence, name: &str, denied: &Denied) -> Problem {
     // Root only guesses that the server is meant for another user.
     let weight = if installation.user.is_root() { Severity::Risk } else { Severity::Broken };
     let found = Problem::new(weight, dir.display(), what, show);
-    let (dir, user) = (path(dir), user.to_string());
+    let dir = path(dir);
+    let user = user.to_string();
     let chown = installation.as_root(&format!("chown -R {} {dir}", quote(&user)));
     let cure = match state {
         DirState::Missing => {
@@ -68,7 +69,8 @@ pub(super) fn foreign_files(evidence: &Evidence) -> Vec<Problem> {
         let owner = below().map(|file| file.owner).find(|owner| *owner != 0)?;
         let mut foreign = below().filter(|file| file.owner != owner);
         let first = foreign.next()?;
-        let (owner, other) = (User::new(owner).to_string(), User::new(first.owner));
+        let owner = User::new(owner).to_string();
+        let other = User::new(first.owner);
         let what = match foreign.count() {
             0 => format!("it is owned by {other}, the other data by {owner}"),
             more => format!("it and {more} more are owned by {other}, the other data by {owner}"),

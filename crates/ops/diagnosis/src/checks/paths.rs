@@ -83,7 +83,8 @@ fn finding(
     mut weight: Severity,
     mut what: String,
 ) -> Problem {
-    let (key, used) = (directory.key, &directory.path);
+    let key = directory.key;
+    let used = &directory.path;
     let place = config.place(key);
     if directory.flaw != Some(PathFlaw::Temporary) && directory.intended.as_ref() != Some(used) {
         what += &format!(", so the server uses {}", path(used));

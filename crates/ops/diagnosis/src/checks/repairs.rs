@@ -30,18 +30,18 @@ pub(super) fn damaged(
     place: &Path,
     what: String,
 ) -> Problem {
-    let fix = match is_member(evidence, data) {
-        true => "Start this member while a quorum of the others runs: it moves these files aside \
+    let fix = if is_member(evidence, data) {
+        "Start this member while a quorum of the others runs: it moves these files aside \
                  and repairs itself from the leader. The command below only keeps a copy."
-            .to_owned(),
-        false => {
-            let config = evidence.config_of(data).map_or("zoo.cfg".to_owned(), |it| path(&it.path));
-            format!(
-                "Keep a copy with the command below, then restore version-2 from a backup. Do not \
+            .to_owned()
+    } else {
+        let config =
+            evidence.config_of(data).map_or("zoo.cfg".to_owned(), |config| path(&config.path));
+        format!(
+            "Keep a copy with the command below, then restore version-2 from a backup. Do not \
                  start the server on an empty directory: it would serve an empty tree. Without a \
                  backup, `oxkeeper accept-data-loss {config}` continues with the remaining data."
-            )
-        }
+        )
     };
     Problem::new(Severity::Broken, place.display(), what, keep_copy(data)).fix(fix)
 }
@@ -58,7 +58,8 @@ pub(super) fn repairs(evidence: &Evidence) -> Vec<Problem> {
             found.push(Problem::new(Severity::Hint, folder.display(), what, next).fix(CHECK_DISK));
         }
         if count > 0 && data.set_aside.is_empty() {
-            let (dir, what) = (data.dirs.snap_dir(), repaired_text(count as f64));
+            let dir = data.dirs.snap_dir();
+            let what = repaired_text(count as f64);
             let next = format!("ls -l {}", path(&dir));
             found.push(Problem::new(Severity::Hint, dir.display(), what, next).fix(CHECK_DISK));
         }
@@ -83,13 +84,13 @@ pub(super) fn awaited_repairs(evidence: &Evidence) -> Vec<Problem> {
     const FIX: &str = "Start the other voters; the log names the ones that it needs. If their data is \
          permanently lost, stop it and run `oxkeeper accept-data-loss zoo.cfg`.";
     let is_marked =
-        |data: &&DataFiles| data.state.is_some_and(|it| it.condition == Condition::Damaged);
+        |data: &&DataFiles| data.state.is_some_and(|state| state.condition == Condition::Damaged);
     let on_disk = evidence.data.iter().filter(is_marked).map(|data| {
         let dir = data.dirs.snap_dir();
         Problem::new(Severity::Broken, dir.display(), WHAT, format!("ls -l {}", path(&dir)))
     });
     let is_waiting =
-        |server: &&Server| server.metric("data_needs_repair").is_some_and(|it| it > 0.0);
+        |server: &&Server| server.metric("data_needs_repair").is_some_and(|value| value > 0.0);
     let running = evidence.servers.iter().filter(is_waiting).map(|server| {
         Problem::new(
             Severity::Broken,

@@ -41,7 +41,7 @@ pub(super) fn differ(evidence: &Evidence) -> Vec<Problem> {
         ))
     });
     let servers: Vec<_> = servers.collect();
-    let mut found: Vec<_> = [files, servers].iter().flat_map(|it| differences(it)).collect();
+    let mut found: Vec<_> = [files, servers].iter().flat_map(|lists| differences(lists)).collect();
     if found.is_empty() {
         found.extend(other_voters(evidence));
     }

@@ -19,7 +19,7 @@ pub(super) fn refused(evidence: &Evidence) -> Vec<Problem> {
         let text = error.to_string();
         // These errors have their own, more specific checks.
         let has_own_check =
-            ["myid file is missing", "serverid "].iter().any(|it| text.contains(it));
+            ["myid file is missing", "serverid "].iter().any(|phrase| text.contains(phrase));
         let (place, next) = place_of(config, error);
         let what = text.strip_prefix(&format!("{place}: ")).unwrap_or(&text).to_owned();
         let missing = [("initLimit", "10"), ("syncLimit", "5")]
@@ -43,7 +43,8 @@ fn no_client_port(config: &ConfigFile) -> Option<Problem> {
     {
         return None;
     }
-    let (place, next) = (config.path.display(), show_file(&config.path));
+    let place = config.path.display();
+    let next = show_file(&config.path);
     let found = Problem::new(Severity::Broken, place, "no client port is configured", next);
     Some(found.fix("Set clientPort or secureClientPort."))
 }
@@ -186,7 +187,7 @@ pub(super) fn keys(evidence: &Evidence) -> Vec<Problem> {
 pub(super) fn purge(evidence: &Evidence) -> Vec<Problem> {
     const INTERVAL: &str = "autopurge.purgeInterval";
     let is_off = |config: &&ConfigFile| {
-        let is_zero = |text| parse_purge_interval(text).is_some_and(|it| it.is_zero());
+        let is_zero = |text| parse_purge_interval(text).is_some_and(|interval| interval.is_zero());
         config.value(INTERVAL).is_none_or(is_zero)
             && config.value("oxkeeper.diskLimit").is_none_or(is_zero)
     };
@@ -238,8 +239,8 @@ pub(super) fn unsafe_switches(evidence: &Evidence) -> Vec<Problem> {
             let is_bad =
                 |value: &str| value == bad || key == TRUST_EMPTY && value.eq_ignore_ascii_case(bad);
             if config.value(key).is_some_and(is_bad) && !(key == TRUST_EMPTY && needs_trust) {
-                let (place, cure) =
-                    (config.place(key), evidence.installation.set(config, key, good));
+                let place = config.place(key);
+                let cure = evidence.installation.set(config, key, good);
                 found.push(Problem::curable(
                     Severity::Risk,
                     place,

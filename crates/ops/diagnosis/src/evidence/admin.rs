@@ -152,7 +152,8 @@ fn number(value: &Value) -> Option<i64> {
 
 /// The smallest skew consistent with the header's one-second resolution and the round trip.
 fn ahead_ms(date_ms: i64, before_ms: i64, after_ms: i64) -> i64 {
-    let (least, most) = (date_ms - after_ms, date_ms + 999 - before_ms);
+    let least = date_ms - after_ms;
+    let most = date_ms + 999 - before_ms;
     if least > 0 { least } else { most.min(0) }
 }
 

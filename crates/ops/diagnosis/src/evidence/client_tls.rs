@@ -74,7 +74,7 @@ fn settings(evidence: &Evidence) -> Result<Settings, String> {
     let client = SystemProperties::from_client_process([]);
     let loaded = evidence.configs.iter().filter_map(|config| config.loaded.as_ref().ok());
     let configured = loaded.map(|config| &config.properties);
-    let properties = iter::once(&client).chain(configured).find(|it| has_keys(it));
+    let properties = iter::once(&client).chain(configured).find(|properties| has_keys(properties));
     let properties = properties.ok_or("no trust store is configured")?;
     let settings = Settings::read(Family::Clients, |name| properties.value(name));
     let mut settings = settings.map_err(|error| error.to_string())?;
@@ -104,8 +104,9 @@ fn shares_pipe(client: &Settings, configs: &[ConfigFile]) -> bool {
     let loaded = configs.iter().filter_map(|config| Some(&config.loaded.as_ref().ok()?.properties));
     let properties = iter::once(&flags).chain(loaded).flat_map(SystemProperties::iter);
     let properties = properties.map(|(name, property)| (name, &*property.value));
-    let lines = configs.iter().flat_map(ConfigFile::entries).map(|it| (&*it.key, it.value.trim()));
-    let server_dirs = configs.iter().filter_map(|it| it.process.as_ref()?.cwd.as_deref());
+    let lines =
+        configs.iter().flat_map(ConfigFile::entries).map(|entry| (&*entry.key, entry.value.trim()));
+    let server_dirs = configs.iter().filter_map(|config| config.process.as_ref()?.cwd.as_deref());
     let dirs = Vec::from_iter(server_dirs.chain([Path::new("")]));
     let named = properties.chain(lines).flat_map(|(name, value)| tls_files(name, value));
     let mut named = named.flat_map(|file| dirs.iter().map(move |dir| dir.join(&file)));

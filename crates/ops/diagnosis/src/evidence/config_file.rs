@@ -103,7 +103,7 @@ impl ConfigFile {
         if user.is_root() || self.process.is_some() {
             return Vec::new();
         }
-        let data = self.directories.iter().filter(|it| it.flaw.is_none() || it.path.exists());
+        let data = self.directories.iter().filter(|dir| dir.flaw.is_none() || dir.path.exists());
         let logs = installation.log_dir.iter().map(|dir| ("the log directory", dir));
         let needed = data.map(|directory| (directory.key, &directory.path)).chain(logs);
         needed.filter_map(|(name, dir)| Some((name, Denied::find(dir, user)?))).collect()

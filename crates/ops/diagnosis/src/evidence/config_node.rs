@@ -59,7 +59,9 @@ fn exchange(
     stream: &mut (impl Read + Write),
     encode: impl FnOnce(&mut Vec<u8>),
 ) -> Result<Vec<u8>, Box<dyn Error>> {
-    let (mut packet, mut frame, mut length) = (Vec::new(), Vec::new(), [0; 4]);
+    let mut packet = Vec::new();
+    let mut frame = Vec::new();
+    let mut length = [0; 4];
     encode(&mut packet);
     frame.put_buffer(Some(&packet));
     stream.write_all(&frame)?;

@@ -113,7 +113,7 @@ impl DataFiles {
             logs: storage::logs(&OsVfs, &dirs.log_dir()).unwrap_or_default(),
             my_id: fs::read(dirs.data_dir.join("myid"))
                 .ok()
-                .map(|it| config::text::first_line(&it)),
+                .map(|bytes| config::text::first_line(&bytes)),
             pid_file: pid_file(&dirs.data_dir),
             epoch_error: epoch_error(&dirs, &history, state),
             set_aside: set_aside_reasons(&dirs),
@@ -200,9 +200,10 @@ fn list(dir: &Path, depth: usize, files: &mut Vec<FileFacts>) {
         if files.len() >= FILES_MAX {
             return;
         }
-        match path.is_dir() && !path.is_symlink() && depth > 1 {
-            true => list(&path, depth - 1, files),
-            false => files.extend(facts(&path)),
+        if path.is_dir() && !path.is_symlink() && depth > 1 {
+            list(&path, depth - 1, files)
+        } else {
+            files.extend(facts(&path))
         }
     }
 }

@@ -172,7 +172,8 @@ impl RecoverySink for Replay {
             }
             _ => {}
         }
-        let (watches, mut events) = (&mut self.watches, Vec::new());
+        let watches = &mut self.watches;
+        let mut events = Vec::new();
         self.tree.apply(&record.header, &record.txn, record.digest, watches, &mut events);
     }
 

@@ -79,7 +79,8 @@ impl Evidence {
             }
         };
         for (presented, outcome) in outcomes {
-            let dates = presented.map(|(port, it)| (port, CertificateDates::new(it.chain)));
+            let dates = presented
+                .map(|(port, certificate)| (port, CertificateDates::new(certificate.chain)));
             self.election_certificates.extend(dates);
             match outcome {
                 Ok(refused) => self.refused_certificates.extend(refused),
@@ -111,7 +112,8 @@ impl Evidence {
 
     /// Asks the members that have not reported their list. One without quorum TLS gives `None`.
     fn list_jobs(&self, request: &Request) -> Vec<Job<Result<Option<Membership>, String>>> {
-        let (admin_port, timeout) = (self.admin_port(request), request.timeout());
+        let admin_port = self.admin_port(request);
+        let timeout = request.timeout();
         let client_tls = ClientTls::find(self);
         let has_list = self.list().is_some();
         let is_asked = |server: &&Server| {
@@ -120,7 +122,9 @@ impl Evidence {
                 && server.list().is_none()
         };
         let job = |server: &Server| {
-            let (host, port, is_serving) = (server.host.clone(), server.port, server.is_serving());
+            let host = server.host.clone();
+            let port = server.port;
+            let is_serving = server.is_serving();
             let tls = server.tls.as_ref().map(|_| client_tls.clone());
             let address = server.address();
             let failure =
@@ -131,7 +135,7 @@ impl Evidence {
                     return Err(failure("it does not serve clients"));
                 }
                 if admin::properties(&host, admin_port, timeout)
-                    .is_some_and(|it| lacks_quorum_tls(&it))
+                    .is_some_and(|properties| lacks_quorum_tls(&properties))
                 {
                     return Ok(None);
                 }
@@ -151,7 +155,8 @@ impl Evidence {
         all: &[(ServerId, PeerAddress)],
         request: &Request,
     ) -> Vec<Job<(Presented, Outcome)>> {
-        let (admin_port, timeout) = (self.admin_port(request), request.timeout());
+        let admin_port = self.admin_port(request);
+        let timeout = request.timeout();
         let dns = Dns(all.iter().map(|(_, address)| address.host.clone()).collect());
         let job = |&(id, ref address): &(ServerId, PeerAddress)| {
             let (own, others): (Vec<_>, Vec<_>) =
@@ -201,7 +206,8 @@ impl Examination {
         are_settings_known: bool,
     ) -> Outcome {
         let PeerAddress { host, election_port, .. } = &self.address;
-        let presented = presented.map(|(port, it)| (vec![it.der], CertificateSource::Port(port)));
+        let presented = presented
+            .map(|(port, certificate)| (vec![certificate.der], CertificateSource::Port(port)));
         let Some(&listed) = self.dns.addresses(host).first() else {
             return Err(self.skipped("its host cannot be resolved"));
         };
@@ -266,8 +272,9 @@ impl Examination {
 fn addresses(lists: &[Membership]) -> Vec<(ServerId, PeerAddress)> {
     let with_hosts = |member: &Member| {
         let mut all = lists.iter().filter_map(|list| list.members.get(&member.id));
-        let named = all.find(|it| !it.addresses.iter().any(|at| is_wildcard(&at.host)));
-        let (id, addresses) = (member.id, named.unwrap_or(member).addresses.clone());
+        let named = all.find(|listed| !listed.addresses.iter().any(|at| is_wildcard(&at.host)));
+        let id = member.id;
+        let addresses = named.unwrap_or(member).addresses.clone();
         addresses.into_iter().map(move |address| (id, address))
     };
     lists.first().into_iter().flat_map(|list| list.members.values()).flat_map(with_hosts).collect()
@@ -281,7 +288,7 @@ fn settings(file: &ConfigFile) -> Option<Settings> {
     let config = file.loaded.as_ref().ok().filter(|config| config.ensemble.tls.needs_keys())?;
     Settings::read(Family::Servers, |name| config.tls_setting(name))
         .ok()
-        .filter(|it| !it.has_pipe())
+        .filter(|settings| !settings.has_pipe())
 }
 
 /// This machine's resolver, and the hosts of the server list.

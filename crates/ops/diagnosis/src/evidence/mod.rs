@@ -203,7 +203,8 @@ impl Evidence {
         probes: &Request,
         properties: &SystemProperties,
     ) -> io::Result<Self> {
-        let (machine, system) = (system::machine(&request.system), request.system.clone());
+        let machine = system::machine(&request.system);
+        let system = request.system.clone();
         let mut evidence = Evidence { machine, system, ..self };
         for target in &request.targets {
             if let Target::Config(path) = target {
@@ -215,7 +216,8 @@ impl Evidence {
         evidence.installation = Installation::find(first);
         // Only now: on a busy machine the steps above can use up the time of the first probes.
         let start = Instant::now();
-        let (soon, end) = (start + request.time * 2 / 3, start + request.time);
+        let soon = start + request.time * 2 / 3;
+        let end = start + request.time;
         // Which ports are asked depends on which hosts are this machine.
         evidence.run_jobs(evidence.host_jobs(), start + probes.time / 3);
         let mut jobs = evidence.data_jobs(request, start + request.time / 2);
@@ -467,8 +469,8 @@ impl Evidence {
         }
         // A lookup that hangs is no timeout of the port.
         let mut reaches: Vec<_> =
-            self.peer_ports.iter_mut().map(|it| (&it.host, &mut it.reach)).collect();
-        reaches.extend(self.servers.iter_mut().map(|it| (&it.host, &mut it.reach)));
+            self.peer_ports.iter_mut().map(|port| (&port.host, &mut port.reach)).collect();
+        reaches.extend(self.servers.iter_mut().map(|server| (&server.host, &mut server.reach)));
         for (host, reach) in reaches {
             let known = self.hosts.iter().find(|known| known.host == *host);
             if let Some(Err(reason)) = known.map(|known| &known.addresses) {

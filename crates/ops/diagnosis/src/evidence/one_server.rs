@@ -51,9 +51,9 @@ impl Evidence {
         evidence.has_probed_network = is_running && is_member;
         let list = evidence.list().filter(|_| evidence.has_probed_network);
         let members: Vec<Member> =
-            list.into_iter().flat_map(|it| it.members.into_values()).collect();
+            list.into_iter().flat_map(|list| list.members.into_values()).collect();
         let mut addresses: Vec<_> =
-            members.iter().flat_map(|it| evidence.client_address(it)).collect();
+            members.iter().flat_map(|member| evidence.client_address(member)).collect();
         if !is_running {
             // Its process may be hidden from this user.
             let own = evidence.configs[0].client_address();

@@ -42,7 +42,8 @@ impl Vfs for OverlayVfs {
             return Err(ErrorKind::NotFound.into());
         }
         let file = OsVfs.open(path, OpenMode::Read)?;
-        let is_log = path.file_name().is_some_and(|it| it.to_string_lossy().starts_with("log."));
+        let is_log =
+            path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("log."));
         let end = if is_log { end_of_data(&*file)? } else { u64::MAX };
         Ok(Box::new(DiscardWrites { file, end }))
     }
@@ -69,10 +70,10 @@ impl Vfs for OverlayVfs {
         if self.is_added(path) {
             return self.added.metadata(path);
         }
-        match self.removed().contains(path) {
-            true => Err(ErrorKind::NotFound.into()),
-            false => OsVfs.metadata(path),
+        if self.removed().contains(path) {
+            return Err(ErrorKind::NotFound.into());
         }
+        OsVfs.metadata(path)
     }
 
     fn is_writable(&self, _dir: &Path) -> bool {

@@ -150,12 +150,13 @@ fn source_address(to: IpAddr) -> Option<IpAddr> {
 /// A key that is equal for all names of one machine: its address, or `here`.
 pub(super) fn machine(host: &str) -> Option<String> {
     let address = net::lookup(host, 0).ok()?.map(|address| address.ip()).min()?;
-    let is_here = match address.is_loopback() {
+    let is_here = if address.is_loopback() {
         // Other loopback addresses are used to simulate several hosts. Debian maps the host name to
         // 127.0.1.1.
-        true => ["127.0.0.1", "127.0.1.1", "::1"].contains(&address.to_string().as_str()),
+        ["127.0.0.1", "127.0.1.1", "::1"].contains(&address.to_string().as_str())
+    } else {
         // Only an address of this machine can be bound.
-        false => TcpListener::bind((address, 0)).is_ok(),
+        TcpListener::bind((address, 0)).is_ok()
     };
     Some(if is_here { "here".to_owned() } else { address.to_string() })
 }

@@ -20,7 +20,8 @@ pub(super) fn stale(file: &ConfigFile) -> Vec<StaleList> {
     let of = |family| {
         let config = file.loaded.as_ref().ok()?;
         let settings = Settings::read(family, |name| config.properties.value(name)).ok()?;
-        let store = settings.trust_store.filter(|it| settings.revocation && !it.has_pipe())?;
+        let store =
+            settings.trust_store.filter(|store| settings.revocation && !store.has_pipe())?;
         let flaws = store.trusted().ok()?.stale_revocation_lists();
         Some(flaws.into_iter().map(move |flaw| StaleList { store: store.path.clone(), flaw }))
     };

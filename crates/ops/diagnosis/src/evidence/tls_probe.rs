@@ -24,7 +24,7 @@ impl TlsProbe {
         let error = net::ask_word_tls(host, port, "ruok", timeout, config).err()?;
         let summary = probe.summary();
         (summary.is_some() || is_tls_error(&error)).then(|| TlsProbe {
-            dates: summary.as_ref().map(|it| CertificateDates::new(it.chain.clone())),
+            dates: summary.as_ref().map(|summary| CertificateDates::new(summary.chain.clone())),
             owner: summary.map(|summary| summary.subject),
             refusal: None,
         })

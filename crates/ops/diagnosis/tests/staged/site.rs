@@ -121,10 +121,10 @@ impl Site {
         let is_same = |other: &Finding| other.check == finding.check;
         let is_refused =
             after.data.iter().any(|data| data.has_history()) && trees(&after).is_empty();
-        match report.findings.iter().any(is_same) || is_refused {
-            true => Err(format!("{} did not cure it:\n{report}", finding.next)),
-            false => Ok(()),
+        if report.findings.iter().any(is_same) || is_refused {
+            return Err(format!("{} did not cure it:\n{report}", finding.next));
         }
+        Ok(())
     }
 }
 

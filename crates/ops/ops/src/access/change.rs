@@ -201,12 +201,12 @@ fn address(text: &str) -> Result<Alias, Failure> {
         }
     };
     let host = text.split('/').next().unwrap_or_default().trim_matches(['[', ']']);
-    match host.parse::<IpAddr>().is_ok_and(|host| host.to_canonical() != network.addr()) {
-        true => Err(Failure::invalid(format!(
+    if host.parse::<IpAddr>().is_ok_and(|host| host.to_canonical() != network.addr()) {
+        return Err(Failure::invalid(format!(
             "{text} would be all of {network}; write that, or {host} for one address"
-        ))),
-        false => Ok(Alias::Address(network)),
+        )));
     }
+    Ok(Alias::Address(network))
 }
 
 /// Without the blanks that `openssl x509 -subject` prints and a server's identities lack.
@@ -215,15 +215,16 @@ fn subject(text: &str) -> Result<String, Failure> {
     let parts: Vec<_> = subject.split("\\,").map(|part| part.replace(", ", ",")).collect();
     // An identity has its attribute types in capitals or as numbers, so no other would ever match.
     let is_attribute = |text: &str| {
-        let is_type = |it: &str| it.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '.'));
+        let is_type = |key: &str| key.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '.'));
         text.split_once('=').is_some_and(|(key, _)| is_type(key))
     };
-    match parts.concat().split(',').all(is_attribute) {
-        true => Ok(parts.join("\\,")),
-        false => Err(Failure::invalid(format!(
+    if parts.concat().split(',').all(is_attribute) {
+        Ok(parts.join("\\,"))
+    } else {
+        Err(Failure::invalid(format!(
             "{text:?} is no subject of a certificate, such as CN=app,O=Example; connect with \
              that certificate and run: oxkeeper cli whoami"
-        ))),
+        )))
     }
 }
 
@@ -350,7 +351,10 @@ fn revoke_role(
             role.grants.insert(path, had & !bits(letters)?);
         }
     }
-    match parse_capabilities(capabilities)?.into_iter().find(|it| !role.capabilities.remove(it)) {
+    match parse_capabilities(capabilities)?
+        .into_iter()
+        .find(|capability| !role.capabilities.remove(capability))
+    {
         Some(capability) => Err(lacks("the role", format!("the capability {capability}"))),
         None => Ok(()),
     }
@@ -390,8 +394,9 @@ fn bits(letters: &str) -> Result<i32, Failure> {
 fn parse_capabilities(names: &[String]) -> Result<Vec<Capability>, Failure> {
     let mut all = Vec::new();
     for name in names {
-        let named =
-            Capability::GRANTABLE.into_iter().filter(|it| name == "all" || it.name() == name);
+        let named = Capability::GRANTABLE
+            .into_iter()
+            .filter(|capability| name == "all" || capability.name() == name);
         let before = all.len();
         all.extend(named);
         if all.len() == before {

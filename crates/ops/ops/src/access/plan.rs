@@ -69,11 +69,10 @@ fn is_every_address(alias: &Alias) -> bool {
 }
 
 fn enabling(document: &Document, status: &Status) -> String {
-    let warning = match status.is_quorum_open {
-        true => {
-            ". The quorum ports need neither TLS nor SASL, so WHOEVER REACHES THEM can join as a server and bypass access control"
-        }
-        false => "",
+    let warning = if status.is_quorum_open {
+        ". The quorum ports need neither TLS nor SASL, so WHOEVER REACHES THEM can join as a server and bypass access control"
+    } else {
+        ""
     };
     let super_user = status.has_super_user.then_some("the super user");
     format!(

@@ -116,8 +116,9 @@ pub async fn explain(
     let node =
         format!("{EXPLAIN_PREFIX}{}{}", user.unwrap_or(ANONYMOUS), path.trim_end_matches('/'));
     let Decision { protected_by, can_log_in, acl, permissions } = ask(client, &node).await?;
-    let word =
-        |it: Entry| acl_word(&Acl { perms: it.permissions, id: Id::new(&it.scheme, &it.id) });
+    let word = |entry: Entry| {
+        acl_word(&Acl { perms: entry.permissions, id: Id::new(&entry.scheme, &entry.id) })
+    };
     Ok(Explanation {
         user: user.map(str::to_owned),
         path: path.to_owned(),

@@ -32,7 +32,8 @@ pub async fn read(client: &Client) -> Result<Stored, Failure> {
     // No limit applies to requests for this node.
     client.sync(NODE).await.map_err(explain)?;
     let status = report::status(client).await?;
-    let (acl, data) = (client.acl(NODE), client.get(NODE));
+    let acl = client.acl(NODE);
+    let data = client.get(NODE);
     let (document, node) = match (acl.await, data.await) {
         (Err(error), _) | (_, Err(error)) if error.code() == ErrorCode::NoNode => {
             (Document::default(), Node::Missing)

@@ -77,7 +77,9 @@ impl Stored {
             expires_ms: password.expires_ms,
             is_expired: !password.is_valid_at(self.status.time_ms),
         });
-        let (mut sasl, mut certificates, mut addresses) = (Vec::new(), Vec::new(), Vec::new());
+        let mut sasl = Vec::new();
+        let mut certificates = Vec::new();
+        let mut addresses = Vec::new();
         for alias in &user.aliases {
             match alias {
                 Alias::Sasl(principal) => sasl.push(principal.clone()),
@@ -85,7 +87,8 @@ impl Stored {
                 Alias::Address(network) => addresses.push(network.to_string()),
             }
         }
-        let (name, roles) = (name.to_owned(), user.roles.iter().cloned().collect());
+        let name = name.to_owned();
+        let roles = user.roles.iter().cloned().collect();
         Ok(UserView { name, roles, passwords: passwords.collect(), sasl, certificates, addresses })
     }
 
@@ -100,7 +103,7 @@ impl Stored {
         Ok(RoleView {
             name: name.to_owned(),
             grants: role.grants.iter().map(grant).collect(),
-            capabilities: role.capabilities.iter().map(|it| it.name()).collect(),
+            capabilities: role.capabilities.iter().map(|capability| capability.name()).collect(),
             users: holders.map(|(user, _)| user.clone()).collect(),
         })
     }

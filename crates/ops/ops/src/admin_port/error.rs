@@ -107,13 +107,12 @@ impl Error {
         let body: Value = serde_json::from_slice(text).unwrap_or_default();
         let text = String::from_utf8_lossy(text);
         let line = body["error"].as_str().unwrap_or(text.lines().next().unwrap_or_default());
-        let line = match status == StatusCode::NOT_FOUND && line.starts_with('<') {
-            true => {
-                "it is Apache ZooKeeper's admin port, or another program's. Name the client port with --servers"
-            }
-            false => line,
+        let line = if status == StatusCode::NOT_FOUND && line.starts_with('<') {
+            "it is Apache ZooKeeper's admin port, or another program's. Name the client port with --servers"
+        } else {
+            line
         };
-        let message = line.chars().filter(|it| !it.is_control()).take(1000).collect();
+        let message = line.chars().filter(|c| !c.is_control()).take(1000).collect();
         Error::Refused { server: origin(url), status, message, body }
     }
 }

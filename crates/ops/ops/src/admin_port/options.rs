@@ -38,7 +38,8 @@ impl Options {
     pub fn open(&self, urls: Vec<Url>) -> Result<AdminClient, Error> {
         let auth = self.auth.as_deref();
         let authorization = auth.map(authorization).transpose()?;
-        let (args, is_plain) = (self.clone(), urls.iter().all(|url| url.scheme() == "http"));
+        let args = self.clone();
+        let is_plain = urls.iter().all(|url| url.scheme() == "http");
         let files = [&self.cacert, &self.cert, &self.key].into_iter().flatten().cloned().collect();
         let http = Reloadable::new(files, move || args.http_client(is_plain))?;
         Ok(AdminClient {

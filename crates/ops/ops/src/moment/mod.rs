@@ -29,7 +29,8 @@ impl FromStr for Moment {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let (text, now) = (text.trim(), Timestamp::now());
+        let text = text.trim();
+        let now = Timestamp::now();
         if let Some(zxid) = Zxid::parse(text) {
             return match text.parse().ok().and_then(|number| as_unix_time(number, now)) {
                 Some(time) => Err(format!("write {time} for a Unix time, or {zxid} for a zxid")),
@@ -51,7 +52,8 @@ impl FromStr for Moment {
 /// The `@` form of a number that is a recent time in seconds or milliseconds.
 fn as_unix_time(number: i64, now: Timestamp) -> Option<String> {
     let is_recent = |seconds: i64| (now.as_second() - seconds).abs() < UNIX_TIME_DISTANCE_MAX_S;
-    let (seconds, ms) = (number / 1000, number % 1000);
+    let seconds = number / 1000;
+    let ms = number % 1000;
     let of_seconds = is_recent(number).then(|| format!("@{number}"));
     of_seconds.or_else(|| is_recent(seconds).then(|| format!("@{seconds}.{ms:03}")))
 }

@@ -58,7 +58,8 @@ fn unix_time(text: &str) -> Option<Result<Timestamp, String>> {
     }
     let seconds: u64 = whole.parse().ok()?;
     if seconds >= UNIX_SECONDS_MAX {
-        let (seconds, ms) = (seconds / 1000, seconds % 1000);
+        let ms = seconds % 1000;
+        let seconds = seconds / 1000;
         return Some(Err(format!("@ takes seconds; for milliseconds write @{seconds}.{ms:03}")));
     }
     let ms: u64 = format!("{fraction:0<3.3}").parse().ok()?;
@@ -87,9 +88,9 @@ fn offset(zone: &str) -> Option<Offset> {
 /// Abbreviations are not unique: CST is used in China, Cuba and the United States.
 fn in_named_zone(time: DateTime, zone: &str, local: &TimeZone) -> Result<Timestamp, String> {
     let readings = local.to_ambiguous_timestamp(time);
-    let fits = |it: &Timestamp| {
-        local.to_datetime(*it) == time
-            && local.to_offset_info(*it).abbreviation().eq_ignore_ascii_case(zone)
+    let fits = |reading: &Timestamp| {
+        local.to_datetime(*reading) == time
+            && local.to_offset_info(*reading).abbreviation().eq_ignore_ascii_case(zone)
     };
     let local_readings = [readings.earlier(), readings.later()].into_iter().flatten().filter(fits);
     let fixed = offset(zone).and_then(|offset| offset.to_timestamp(time).ok());

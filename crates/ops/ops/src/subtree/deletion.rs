@@ -27,7 +27,8 @@ pub struct Deletion {
 
 impl Deletion {
     pub fn new(client: &Client) -> Self {
-        let (batch_nodes, batch_bytes) = (usize::MAX, TRANSACTION_BYTES);
+        let batch_nodes = usize::MAX;
+        let batch_bytes = TRANSACTION_BYTES;
         Deletion { client: client.clone(), batch_nodes, batch_bytes, chroot_len: 0, deleted: 0 }
     }
 
@@ -36,10 +37,7 @@ impl Deletion {
         let mut walk = Walk::names(&self.client, self.client.reading(), root);
         let mut paths = Vec::new();
         while let Some(node) = walk.next().await? {
-            match except == Some(&node.path) {
-                true => walk.skip_children(),
-                false => paths.push(node.path),
-            }
+            if except == Some(&node.path) { walk.skip_children() } else { paths.push(node.path) }
         }
         paths.reverse();
         Ok(paths)
@@ -53,7 +51,8 @@ impl Deletion {
         let longest = paths.iter().map(String::len).max().unwrap_or(0);
         let fitting = self.batch_bytes / (longest + self.chroot_len + PART_BYTES);
         let mut batches = paths.chunks(fitting.clamp(1, self.batch_nodes));
-        let (mut sent, mut failed) = (VecDeque::new(), Vec::new());
+        let mut sent = VecDeque::new();
+        let mut failed = Vec::new();
         loop {
             while failed.is_empty()
                 && sent.len() < IN_FLIGHT_MAX

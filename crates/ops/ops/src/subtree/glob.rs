@@ -2,9 +2,10 @@
 
 /// `*` is any text, `?` any letter.
 pub fn matches_glob(pattern: &str, name: &str) -> bool {
-    let (pattern, name): (Vec<char>, Vec<char>) =
-        (pattern.chars().collect(), name.chars().collect());
-    let (mut at, mut in_name) = (0, 0);
+    let pattern: Vec<char> = pattern.chars().collect();
+    let name: Vec<char> = name.chars().collect();
+    let mut at = 0;
+    let mut in_name = 0;
     // The last star, and how much of the name it has taken.
     let mut star: Option<(usize, usize)> = None;
     while in_name < name.len() {
@@ -20,7 +21,8 @@ pub fn matches_glob(pattern: &str, name: &str) -> bool {
             _ => {
                 let Some((star_at, taken)) = star else { return false };
                 star = Some((star_at, taken + 1));
-                (at, in_name) = (star_at + 1, taken + 1);
+                at = star_at + 1;
+                in_name = taken + 1;
             }
         }
     }

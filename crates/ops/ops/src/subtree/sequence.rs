@@ -165,7 +165,8 @@ impl Counters {
 
     fn give_up(&mut self, parent: &Parent, reason: String) {
         if !self.gave_up(parent) {
-            let (path, target) = (parent.path.clone(), parent.target());
+            let path = parent.path.clone();
+            let target = parent.target();
             self.not_restored.push(NotRestored { path, target, reason });
         }
     }

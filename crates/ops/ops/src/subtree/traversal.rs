@@ -131,7 +131,8 @@ impl<R: Reader> Traversal<R> {
 
 impl<R: Reader> Level<R> {
     pub fn new(parent: String, listing: R::Listing, last: Option<String>) -> Self {
-        let (names, requests) = (VecDeque::new(), VecDeque::new());
+        let names = VecDeque::new();
+        let requests = VecDeque::new();
         Level { parent, listing, last, names, requests, read_ahead: R::FIRST_READ_AHEAD }
     }
 

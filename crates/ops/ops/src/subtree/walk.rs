@@ -92,7 +92,8 @@ impl Reader for WholeLists<'_> {
 async fn visit(path: &str, depth: usize, pending: PendingNode) -> Result<Visited, Error> {
     let content = match pending.content {
         Some(pending) => {
-            let ((data, _), (acl, _)) = (pending.data.await?, pending.acl.await?);
+            let (data, _) = pending.data.await?;
+            let (acl, _) = pending.acl.await?;
             Some(Content { data, acl })
         }
         None => None,

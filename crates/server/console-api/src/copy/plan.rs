@@ -49,8 +49,8 @@ impl Plan {
             Plan { action, nodes: Vec::new(), ephemerals: 0, warnings: Vec::new(), memory };
         plan.read(caller, from, to).await?;
         plan.limit_steps(caller)?;
-        let (moved_from, bytes) =
-            ((action == Action::Move).then_some(from), plan.nodes.iter().map(Node::data_len).sum());
+        let moved_from = (action == Action::Move).then_some(from);
+        let bytes = plan.nodes.iter().map(Node::data_len).sum();
         if let Some(top) = caller.access.exceeded_quota(moved_from, to, plan.nodes.len(), bytes) {
             let text = format!(
                 "{from} does not fit into the quota of {top}. Nothing was changed; raise the quota, or choose another path"
@@ -70,7 +70,8 @@ impl Plan {
 
     async fn read(&mut self, caller: &Arc<Caller>, from: &str, to: &str) -> Result<()> {
         let mut export = Export::new(caller.clone(), from);
-        let (mut ancestors, mut bytes) = (Vec::<usize>::new(), 0);
+        let mut ancestors = Vec::<usize>::new();
+        let mut bytes = 0;
         while let Some((record, stat, _memory)) = export.next_node().await? {
             if record.kind == Kind::Ephemeral {
                 self.leave_out(&record.path_below(from))?;
@@ -106,13 +107,15 @@ impl Plan {
     }
 
     fn check_access(&mut self, caller: &Caller, node: &Node) -> Result<()> {
-        let (Node { source, target, .. }, above) = (node, node.source_parent());
+        let Node { source, target, .. } = node;
+        let above = node.source_parent();
         let require = |path: &str, acl_of: &str, wanted, need: &str| {
             let is_allowed = caller.access.would_allow(path, acl_of, wanted);
             if is_allowed { Ok(()) } else { Err(Error::lacks_permission(path, need)) }
         };
         // Nobody could use a copy that has the mask in place of the hash.
-        let is_masked = |it: &Acl| it.id.scheme() == "digest" && it.id.text().ends_with(":x");
+        let is_masked =
+            |entry: &Acl| entry.id.scheme() == "digest" && entry.id.text().ends_with(":x");
         if node.acl.entries().iter().any(is_masked) {
             require(source, source, perms::ADMIN, "reading the digests of its ACL needs ADMIN")?;
         }
@@ -135,7 +138,9 @@ impl Plan {
 
     /// A copy leaves out the counters that it cannot restore. A move would lose them.
     fn limit_steps(&mut self, caller: &Caller) -> Result<()> {
-        let (mut left, mut first, mut count) = (DEFAULT_LIMIT as usize, None, 0);
+        let mut left = DEFAULT_LIMIT as usize;
+        let mut first = None;
+        let mut count = 0;
         for node in self.nodes.iter_mut().filter(|node| node.steps > 0) {
             let may = |wanted| caller.access.would_allow(&node.target, &node.source, wanted);
             let reason = if !may(perms::CREATE) || !may(perms::DELETE) {
@@ -146,7 +151,8 @@ impl Plan {
                 left -= node.steps;
                 continue;
             };
-            (node.steps, count) = (0, count + 1);
+            node.steps = 0;
+            count += 1;
             first.get_or_insert((node.source.as_str(), reason));
         }
         let Some((path, reason)) = first else { return Ok(()) };
@@ -166,7 +172,8 @@ impl Plan {
 
 impl Node {
     fn new(record: Record, stat: Stat, from: &str, to: &str) -> Result<Self> {
-        let (source, target) = (record.path_below(from), record.path_below(to));
+        let source = record.path_below(from);
+        let target = record.path_below(to);
         let invalid = || client::Error::new(ErrorCode::InvalidAcl).at(&source);
         let acl = record.acl_list().ok_or_else(invalid)?;
         let steps = sequence::counter(&stat).unsigned_abs() as usize;

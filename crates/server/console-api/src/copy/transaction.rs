@@ -41,7 +41,8 @@ impl<'a> Part<'a> {
     pub fn bytes(&self) -> usize {
         match self {
             Part::Create(node) => {
-                let entry = |it: &Acl| ACL_ENTRY_BYTES + it.id.scheme().len() + it.id.text().len();
+                let entry =
+                    |entry: &Acl| ACL_ENTRY_BYTES + entry.id.scheme().len() + entry.id.text().len();
                 let acl: usize = node.acl.entries().iter().map(entry).sum();
                 OP_BYTES + node.target.len() + node.data_len() + acl
             }
@@ -73,10 +74,11 @@ impl<'a> Part<'a> {
 
 /// The size of a move as one transaction, if that is at most `max`.
 pub(super) fn move_bytes(nodes: &[Node], max: usize) -> Option<usize> {
-    let inner = nodes.iter().filter(|it| it.stat.num_children > 0).map(|it| it.source.as_str());
+    let inner =
+        nodes.iter().filter(|node| node.stat.num_children > 0).map(|node| node.source.as_str());
     let parents = inner.chain(nodes.first().map(Node::source_parent));
     let checks = parents.map(|parent| Part::check_counter(parent, 0));
-    let changes = nodes.iter().flat_map(|it| Part::creating(it).chain([Part::Delete(it)]));
+    let changes = nodes.iter().flat_map(|node| Part::creating(node).chain([Part::Delete(node)]));
     let add = |sum, part: Part<'_>| Some(sum + part.bytes()).filter(|sum| *sum <= max);
     checks.chain(changes).try_fold(OP_BYTES, add)
 }

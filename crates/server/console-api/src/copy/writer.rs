@@ -35,11 +35,13 @@ pub(super) struct Writer<'a> {
 
 impl<'a> Writer<'a> {
     pub fn new(caller: &'a Caller, plan: &'a Plan) -> error::Result<Self> {
-        let (nodes, max) = (&plan.nodes, caller.access.request_max_bytes());
+        let nodes = &plan.nodes;
+        let max = caller.access.request_max_bytes();
         let atomic_bytes = move_bytes(nodes, max).filter(|_| plan.action == Action::Move);
         let batch_bytes = BATCH_BYTES.min(max / 2);
-        let largest = nodes.iter().map(|it| Part::Create(it).bytes()).fold(batch_bytes, usize::max);
-        let longest = nodes.iter().map(|it| it.source.len()).fold(0, usize::max);
+        let largest =
+            nodes.iter().map(|node| Part::Create(node).bytes()).fold(batch_bytes, usize::max);
+        let longest = nodes.iter().map(|node| node.source.len()).fold(0, usize::max);
         let reads = READS_IN_FLIGHT.min(nodes.len()) * request_bytes(longest);
         let bytes = TRANSACTION_COPIES * atomic_bytes.unwrap_or(largest) + reads;
         Ok(Writer {
@@ -66,7 +68,8 @@ impl<'a> Writer<'a> {
 
     /// Adds what was done, and what is left to do.
     pub fn failure(&self, error: Error) -> error::Error {
-        let (Node { source, target, .. }, total) = (self.plan.top(), self.plan.nodes.len());
+        let Node { source, target, .. } = self.plan.top();
+        let total = self.plan.nodes.len();
         let state = match (self.created, self.deleted) {
             _ if error::is_outcome_unknown(&error) => format!(
                 "Each node is at {source}, at {target} or at both; compare them before you delete either"
@@ -87,7 +90,8 @@ impl<'a> Writer<'a> {
 
     /// One transaction at a time, so that nothing is written into a target that another client has created.
     async fn create_all(&mut self) -> Result<(), Error> {
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         for node in &self.plan.nodes {
             for part in Part::creating(node) {
                 if bytes + part.bytes() > self.batch_bytes && !batch.is_empty() {
@@ -147,7 +151,8 @@ impl<'a> Writer<'a> {
         for node in nodes {
             by_parent.entry(node.source_parent()).or_default().push(node);
         }
-        let (mut checks, mut deletes) = (Vec::new(), Vec::new());
+        let mut checks = Vec::new();
+        let mut deletes = Vec::new();
         while let Some((parent, children)) = by_parent.pop_last() {
             let stat = self.client.exists(parent).await?;
             checks.extend(stat.map(|stat| Part::check_counter(parent, counter(&stat))));
@@ -163,7 +168,8 @@ impl<'a> Writer<'a> {
     async fn unchanged(&self, nodes: &[&'a Node]) -> Result<Vec<&'a Node>, Error> {
         let stats: Vec<_> = nodes.iter().map(|node| self.client.exists(&node.source)).collect();
         // Deleting children changes the rest of a stat, and the server removes empty containers.
-        let (has_begun, content) = (self.deleted > 0, |it: Stat| (it.mzxid, it.aversion));
+        let has_begun = self.deleted > 0;
+        let content = |stat: Stat| (stat.mzxid, stat.aversion);
         let mut existing = Vec::new();
         for (&node, stat) in nodes.iter().zip(stats) {
             match stat.await? {
@@ -179,8 +185,8 @@ impl<'a> Writer<'a> {
     async fn commit(&mut self, parts: &[Part<'_>]) -> Result<(), Error> {
         let reply = self.client.multi(&Vec::from_iter(parts.iter().flat_map(Part::ops)));
         reply.await?;
-        self.created += parts.iter().filter(|it| matches!(it, Part::Create(_))).count();
-        self.deleted += parts.iter().filter(|it| matches!(it, Part::Delete(_))).count();
+        self.created += parts.iter().filter(|part| matches!(part, Part::Create(_))).count();
+        self.deleted += parts.iter().filter(|part| matches!(part, Part::Delete(_))).count();
         Ok(())
     }
 }

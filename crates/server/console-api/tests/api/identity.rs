@@ -84,10 +84,11 @@ async fn required_authentication_covers_every_route() {
     for route in routes.split(' ') {
         let line = format!("GET /api/{route}");
         http.refuses(&line, "", "401 not_signed_in").await;
-        match route.starts_with("client") {
+        if route.starts_with("client") {
             // Any password passes, so it makes nobody an administrator.
-            true => drop(http.signed_in(ALICE).refuses(&line, "", "403 not_administrator").await),
-            false => drop(http.signed_in(ALICE).text(&line, "").await),
+            drop(http.signed_in(ALICE).refuses(&line, "", "403 not_administrator").await)
+        } else {
+            drop(http.signed_in(ALICE).text(&line, "").await)
         }
     }
     http.refuses("GET /api/doctor", "", "401 not_signed_in").await;

@@ -16,7 +16,8 @@ use crate::shell::records::Records;
 
 /// Compares a subtree with an export or with a subtree elsewhere. Fails when they differ.
 pub(super) async fn diff(cx: &Context<'_>, args: &Arguments) -> Outcome {
-    let (root, other) = (args.words[1].as_str(), args.words[2].as_str());
+    let root = args.words[1].as_str();
+    let other = args.words[2].as_str();
     let here = Side::Server(Walk::contents(cx.client, cx.client.reading(), root), root);
     if Path::new(other).is_file() {
         let file = File::open(other).map_err(|error| Failure::new(format!("{other}: {error}")))?;
@@ -53,7 +54,8 @@ async fn compare(cx: &Context<'_>, mut here: Side<'_>, mut there: Side<'_>) -> O
         };
         cx.console.json(|| json!({ "path": path, "difference": change }));
     };
-    let (mut left, mut right) = (here.next().await?, there.next().await?);
+    let mut left = here.next().await?;
+    let mut right = there.next().await?;
     loop {
         let order = match (&left, &right) {
             (None, None) => break,

@@ -44,7 +44,7 @@ fn client_addresses(config: &str) -> String {
 /// The part behind the semicolon of a server line; a port alone is on every address. A member
 /// that names none leaves its place empty.
 fn client_address(member: &str) -> String {
-    let Some(address) = member.split(';').nth(1).filter(|it| !it.is_empty()) else {
+    let Some(address) = member.split(';').nth(1).filter(|address| !address.is_empty()) else {
         return String::new();
     };
     let address = address.split('|').next().unwrap_or_default().trim();
@@ -64,8 +64,8 @@ pub(super) async fn reconfig(cx: &Context<'_>, args: &Arguments) -> Outcome {
 }
 
 fn change(args: &Arguments) -> Result<Reconfig<'static>, Failure> {
-    let (is_whole, is_step) =
-        (args.has("file") || args.has("members"), args.has("add") || args.has("remove"));
+    let is_whole = args.has("file") || args.has("members");
+    let is_step = args.has("add") || args.has("remove");
     if !is_whole && !is_step {
         return Err(catalog::usage_error("reconfig"));
     }

@@ -40,7 +40,8 @@ pub(super) async fn export(cx: &Context<'_>, args: &Arguments) -> Outcome {
         writeln!(out, "{}", record.to_json()).map_err(failed)
     };
     if let Some(snapshot) = args.value("s") {
-        let (snapshot, root) = (PathBuf::from(snapshot), root.clone());
+        let snapshot = PathBuf::from(snapshot);
+        let root = root.clone();
         // The session lives on meanwhile.
         let records = spawn_blocking(move || snapshot_export::records(&snapshot, &root)).await;
         let records = records.map_err(|error| Failure::new(error.to_string()))??;
@@ -68,7 +69,8 @@ pub(super) async fn import(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let mut records = match file_name(args) {
         Some(file) => {
             let open = || {
-                let input = File::open(file).map_err(|it| Failure::new(format!("{file}: {it}")))?;
+                let input =
+                    File::open(file).map_err(|error| Failure::new(format!("{file}: {error}")))?;
                 Ok::<_, Failure>(Records::read(input, file.clone()))
             };
             // A pipe can be read only once.
@@ -132,7 +134,8 @@ async fn check(mut records: Records, root: &str) -> Outcome {
 
 async fn predict(cx: &Context<'_>, mut records: Records, root: &str, overwrites: bool) -> Outcome {
     const BATCH: usize = 64;
-    let (mut counts, mut batch) = (Imported::default(), Vec::new());
+    let mut counts = Imported::default();
+    let mut batch = Vec::new();
     while let Some(record) = records.next().await? {
         record.check(root).map_err(Failure::new)?;
         batch.push(Record { data: None, ..record });

@@ -74,7 +74,8 @@ pub(crate) async fn run(context: &Context<'_>, words: &[String]) -> Outcome {
     let name = words.first().map_or("", String::as_str);
     let command = catalog::find(name).ok_or_else(|| Failure::unknown_command(name))?;
     let arguments = command.parse(words, context.console)?;
-    let (cx, args) = (context, &arguments);
+    let cx = context;
+    let args = &arguments;
     match name {
         "addWatch" => watches::add_watch(cx, args).await,
         "addauth" => acl::add_auth(cx, args),

@@ -75,7 +75,7 @@ async fn parse(cx: &Context<'_>, line: usize, bytes: &[u8]) -> Result<Option<Ste
     let words = if text.starts_with('#') { Vec::new() } else { tokenize::split(text) };
     let Some(name) = words.first().map(String::as_str) else { return Ok(None) };
     let (args, words_max) = match (name, catalog::find(name)) {
-        ("check", _) => (CHECK.parse(&words).map_err(|it| Failure::new(it.to_string()))?, 2),
+        ("check", _) => (CHECK.parse(&words).map_err(|error| Failure::new(error.to_string()))?, 2),
         ("create", Some(command)) => (command.parse(&words, cx.console)?, 4),
         ("set", Some(command)) => (command.parse(&words, cx.console)?, 3),
         ("delete", Some(command)) => (command.parse(&words, cx.console)?, 2),

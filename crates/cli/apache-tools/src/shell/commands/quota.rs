@@ -33,7 +33,8 @@ impl StatsTrack {
         let text = String::from_utf8_lossy(data);
         let pairs = text.split([',', ';']).filter_map(|pair| {
             let mut parts = pair.split('=');
-            let (key, value) = (parts.next()?, parts.next()?);
+            let key = parts.next()?;
+            let value = parts.next()?;
             Some((key.to_owned(), value.parse().unwrap_or(-1)))
         });
         StatsTrack(pairs.collect())
@@ -130,7 +131,8 @@ async fn set_checked(cx: &Context<'_>, path: &str, quota: &StatsTrack) -> Outcom
     for (at, _) in folder.match_indices('/').skip(1).chain([(folder.len(), "")]) {
         create_missing(cx.client, &folder[..at]).await?;
     }
-    let (limits_path, stats_path) = (join(&folder, LIMITS), join(&folder, STATS));
+    let limits_path = join(&folder, LIMITS);
+    let stats_path = join(&folder, STATS);
     if cx.client.exists(&limits_path).await?.is_none() {
         cx.client.create(&limits_path, quota.to_string().as_str()).await?;
         let stats = StatsTrack::of(&[(COUNT, 0), (BYTES, 0)]).to_string();

@@ -58,9 +58,10 @@ fn mark(stat: &Stat) -> String {
 /// Prints the paths of the nodes that match all that is asked.
 pub(super) async fn find(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let reads = cx.client.reading();
-    let mut walk = match args.has("data") {
-        true => Walk::contents(cx.client, reads, &args.words[1]),
-        false => Walk::names(cx.client, reads, &args.words[1]),
+    let mut walk = if args.has("data") {
+        Walk::contents(cx.client, reads, &args.words[1])
+    } else {
+        Walk::names(cx.client, reads, &args.words[1])
     };
     while let Some(node) = walk.next().await? {
         if matches_filters(&node, args) {

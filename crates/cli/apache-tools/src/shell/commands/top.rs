@@ -71,9 +71,11 @@ impl Row {
             return;
         };
         let value = |key: &str| Srvr(&answer).field(key).unwrap_or_default().to_owned();
-        let (mode, connections, nodes) =
-            (value("Mode:"), value("Connections:"), value("Node count:"));
-        let (waiting, zxid) = (value("Outstanding:"), value("Zxid:"));
+        let mode = value("Mode:");
+        let connections = value("Connections:");
+        let nodes = value("Node count:");
+        let waiting = value("Outstanding:");
+        let zxid = value("Zxid:");
         let latency = value("Latency min/avg/max:");
         let latency = latency.split_once('/').map_or("", |(_, rest)| rest);
         let rate = self.rate(value("Received:").parse().unwrap_or(0));

@@ -43,7 +43,8 @@ impl Create {
 }
 
 pub(super) async fn create(cx: &Context<'_>, args: &Arguments) -> Outcome {
-    let (path, create) = (&args.words[1], Create::parse(cx, args).await?);
+    let path = &args.words[1];
+    let create = Create::parse(cx, args).await?;
     let mut created = cx.client.create(path, create.node()).await;
     if args.has("p") && created.as_ref().is_err_and(|error| error.code() == ErrorCode::NoNode) {
         let parents = recipes::Parents::create(cx.client, path, &create.acl).await?;
@@ -67,7 +68,8 @@ pub(super) async fn create(cx: &Context<'_>, args: &Arguments) -> Outcome {
 }
 
 fn mode(args: &Arguments) -> Result<CreateMode, Failure> {
-    let (ephemeral, sequential) = (args.has("e"), args.has("s"));
+    let ephemeral = args.has("e");
+    let sequential = args.has("s");
     if args.has("c") && (ephemeral || sequential) {
         return Err(Failure::new(
             "-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.",
@@ -113,13 +115,14 @@ pub(super) async fn set_data(cx: &Context<'_>, args: &Arguments) -> Result<Vec<u
     }
     let is_wrapped = args.has("file");
     let text: Vec<u8> =
-        data.into_iter().filter(|it| !(is_wrapped && it.is_ascii_whitespace())).collect();
+        data.into_iter().filter(|byte| !(is_wrapped && byte.is_ascii_whitespace())).collect();
     let decoded = BASE64_STANDARD.decode(&text).or_else(|_| BASE64_STANDARD_NO_PAD.decode(&text));
     decoded.map_err(|why| Failure::new(format!("'{name}' is not valid Base64: {why}")))
 }
 
 pub(super) async fn set(cx: &Context<'_>, args: &Arguments) -> Outcome {
-    let (path, data) = (&args.words[1], set_data(cx, args).await?);
+    let path = &args.words[1];
+    let data = set_data(cx, args).await?;
     let stat = cx.client.set(path, &data, version(args)?).await;
     let stat = stat.map_err(|error| write_failure(error, data.len()))?;
     if args.has("s") {
@@ -162,7 +165,7 @@ pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
 /// node by node succeeds or reports the cause.
 async fn delete_atomically(cx: &Context<'_>, path: &str) -> Result<bool, Failure> {
     let clickhouse = cx.client.clickhouse();
-    if !clickhouse.features().await.is_ok_and(|it| it.has(Feature::RemoveRecursive)) {
+    if !clickhouse.features().await.is_ok_and(|features| features.has(Feature::RemoveRecursive)) {
         return Ok(false);
     }
     // A refused write takes a zxid, which Java's shell does not spend on a missing node.

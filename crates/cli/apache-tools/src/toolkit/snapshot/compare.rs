@@ -53,11 +53,13 @@ fn compare(args: &Arguments, settings: Settings, console: &mut Console<'_>) -> R
         text.parse::<i32>()
             .map_err(|_| Failure::runtime(format!("-{option}: {text:?} is not a number")))
     };
-    let (bytes_max, nodes_max) = (number("b")?, number("n")?);
+    let bytes_max = number("b")?;
+    let nodes_max = number("n")?;
     console.line("Successfully parsed options!");
     let mut load =
         |option| Side::load(Path::new(args.value(option).unwrap_or_default()), settings, console);
-    let (left, right) = (load("l")?, load("r")?);
+    let left = load("l")?;
+    let right = load("r")?;
     left.print(console);
     right.print(console);
     let mut comparison = Comparison {
@@ -260,7 +262,8 @@ impl Comparison<'_, '_> {
                         Ordering::Equal => {
                             self.debug(format_args!("same"));
                             self.both(l, r);
-                            (left, right) = (left_rest, right_rest);
+                            left = left_rest;
+                            right = right_rest;
                         }
                     }
                 }

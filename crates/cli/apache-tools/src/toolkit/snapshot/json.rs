@@ -22,8 +22,9 @@ pub(super) fn print(znodes: &Znodes, console: &mut Console<'_>) {
             inode += 1;
             let node = znodes.node(at);
             let name = if path == "/" { path } else { &node.name };
-            let (open, name, bytes) =
-                (if has_children(at) { "[" } else { "" }, escaped(name), node.data_len);
+            let open = if has_children(at) { "[" } else { "" };
+            let name = escaped(name);
+            let bytes = node.data_len;
             console.print(format_args!(
                 ",{open}{{\"name\":\"{name}\",\"asize\":{bytes},\"dsize\":{bytes},\"dev\":0,\
                  \"ino\":{inode}}}"

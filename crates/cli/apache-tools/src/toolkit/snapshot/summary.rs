@@ -42,7 +42,8 @@ fn summarize(
         let Step::Enter { at, path, level } = step else { return };
         let is_shown = depth_max == 0 || i32::try_from(level).is_ok_and(|level| level <= depth_max);
         if is_shown && znodes.node(at).has_children() {
-            let (indent, usage) = ("--".repeat(level), usages[at as usize]);
+            let indent = "--".repeat(level);
+            let usage = usages[at as usize];
             let below = usage.nodes - 1;
             console.line(format_args!("{indent} {path}"));
             console.line(format_args!("{indent}   children: {below}"));

@@ -110,7 +110,8 @@ fn copy(
     let mut last: Option<Zxid> = None;
     let mut is_there = false;
     while frames.advance()? {
-        let (stored, right) = (frames.checksum(), frames.computed_checksum());
+        let stored = frames.checksum();
+        let right = frames.computed_checksum();
         if stored != right {
             return Err(Damage::Checksum(stored, right));
         }
@@ -145,11 +146,11 @@ fn copy(
 
 /// What is missing between two transactions. The counter of a new epoch begins with 1.
 fn gap(last: Zxid, next: Zxid) -> Option<String> {
-    let kind = match next.epoch() == last.epoch() {
-        true if next.0 == last.0 + 1 => return None,
-        true => "intra",
-        false if next.counter() == 1 => return None,
-        false => "inter",
-    };
+    let is_same_epoch = next.epoch() == last.epoch();
+    let follows = if is_same_epoch { next.0 == last.0 + 1 } else { next.counter() == 1 };
+    if follows {
+        return None;
+    }
+    let kind = if is_same_epoch { "intra" } else { "inter" };
     Some(format!("There is {kind}-epoch gap between {:x} and {:x}", last.0, next.0))
 }

@@ -123,7 +123,8 @@ impl Frames {
     }
 
     fn read_frame(&mut self) -> Result<(), Damage> {
-        let (mut checksum, mut length) = ([0; 8], [0; 4]);
+        let mut checksum = [0; 8];
+        let mut length = [0; 4];
         self.input.read_exact(&mut checksum)?;
         self.input.read_exact(&mut length)?;
         self.checksum = i64::from_be_bytes(checksum);

@@ -75,7 +75,8 @@ fn created(r: &mut Reader<'_>) -> Result<String, proto::jute::Error> {
 
 /// Path, data and ACL of a new node.
 fn node(r: &mut Reader<'_>) -> Result<String, proto::jute::Error> {
-    let (path, data) = (path(r)?, r.string()?.unwrap_or_default());
+    let path = path(r)?;
+    let data = r.string()?.unwrap_or_default();
     let acl = match r.vector(Acl::decode)? {
         Some(acl) => {
             let entries: Vec<String> = acl.iter().map(|acl| entry(acl) + "\n").collect();

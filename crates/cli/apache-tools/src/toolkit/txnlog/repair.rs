@@ -26,10 +26,10 @@ impl Repair {
         let mut name = log.as_os_str().to_owned();
         name.push(".fixed");
         let path = PathBuf::from(name);
-        match path.exists() {
-            false => Ok(path),
-            true => Err(target_exists(&path)),
+        if path.exists() {
+            return Err(target_exists(&path));
         }
+        Ok(path)
     }
 
     pub(super) fn begin(
@@ -72,9 +72,10 @@ impl Repair {
         if step == 0 || self.position + MARGIN_BYTES < self.len {
             return Ok(());
         }
-        self.len = match self.position > self.len {
-            true => (self.position + step) / step * step,
-            false => self.len + step,
+        self.len = if self.position > self.len {
+            (self.position + step) / step * step
+        } else {
+            self.len + step
         };
         self.file.get_ref().set_len(self.len)
     }
