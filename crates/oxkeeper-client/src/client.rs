@@ -110,7 +110,10 @@ impl Client {
             state if state.is_connected() => Ok(()),
             State::AuthFailed => {
                 let error = Error::new(ErrorCode::AuthFailed);
-                Err(self.trouble().into_iter().fold(error, Error::because))
+                match self.trouble() {
+                    Some(cause) => Err(error.because(cause)),
+                    None => Err(error),
+                }
             }
             _ => Err(Error::new(ErrorCode::SessionExpired)),
         }

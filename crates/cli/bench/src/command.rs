@@ -1,6 +1,6 @@
 //! `oxkeeper bench`: the load, on the target that all commands share.
 
-use command_line::{ClientPort, Failure, Output, TargetArgs, parse_servers};
+use command_line::{ClientPort, Failure, FailureKind, Output, TargetArgs, parse_servers};
 
 use crate::args::{Args, Logins};
 
@@ -35,13 +35,13 @@ impl Command {
         }
         let target = self.target.resolve()?;
         let port = command_line::block_on(target.client_port(output))?;
-        let identity = port.settings.login().map_err(Failure::invalid)?;
+        let identity = port.settings.login()?;
         // Java's settings alone have never turned TLS on here.
         let tls = port.tls.clone().filter(|_| target.asks_for_tls());
         let port = ClientPort { tls, ..port };
         if let Some(cause) = command_line::block_on(async { Ok(port.tls_mismatch().await) })? {
             return Err(Failure::new(format!("cannot connect to {}: {cause}", port.servers))
-                .named("unreachable"));
+                .with_kind(FailureKind::Unreachable));
         }
         let timeout_ms = target
             .session_timeout

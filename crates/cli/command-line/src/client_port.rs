@@ -33,6 +33,17 @@ pub struct ClientPort {
     pub settings: ClientSettings,
 }
 
+/// Why a four-letter word got no answer. The text completes a sentence that begins with the server.
+#[derive(Debug, thiserror::Error)]
+pub enum AskError {
+    #[error("cannot be reached ({cause})")]
+    Unreachable { cause: String },
+    #[error("does not answer ({cause})")]
+    NoAnswer { cause: String },
+    #[error(transparent)]
+    Task(#[from] tokio::task::JoinError),
+}
+
 impl ClientPort {
     /// The same login for other servers.
     #[must_use]
@@ -62,10 +73,14 @@ impl ClientPort {
         self.open_with(Options::new().resume(session), output)
     }
 
-    fn open_with(&self, options: Options, output: Output) -> Result<Connection, Failure> {
-        let login = self.settings.login().map_err(Failure::invalid)?;
-        let options = self.tls.clone().into_iter().fold(options, Options::tls);
-        let options = login.into_iter().fold(options, Options::login);
+    fn open_with(&self, mut options: Options, output: Output) -> Result<Connection, Failure> {
+        if let Some(tls) = self.tls.clone() {
+            options = options.tls(tls);
+        }
+        if let Some(login) = self.settings.login()? {
+            options = options.login(login);
+        }
+
         let source =
             ClientSource::reconnecting(options.session_timeout(self.timeout()), &self.servers)
                 .map_err(|error| Failure::invalid(format!("invalid --servers: {error}")))?;
@@ -75,15 +90,15 @@ impl ClientPort {
         Ok(Connection::new(source, self.clone(), output))
     }
 
-    /// Sends a four-letter word. The error completes a sentence that begins with the server.
-    pub async fn ask(&self, server: &Server, word: &str) -> Result<String, String> {
+    /// Sends a four-letter word.
+    pub async fn ask(&self, server: &Server, word: &str) -> Result<String, AskError> {
         let asking = {
             let server = server.clone();
             let word = word.to_owned();
             let tls = self.tls.clone();
             tokio::task::spawn_blocking(move || probe::ask_word(&server, &word, ASK_TIMEOUT, tls))
         };
-        let answer = asking.await.map_err(|error| error.to_string())?;
+        let answer = asking.await?;
         let cause = match answer {
             // A TLS alert begins with a control character.
             Ok(text) if text.starts_with(|c: char| c != '\u{15}') => return Ok(text),
@@ -92,21 +107,21 @@ impl ClientPort {
             }
             Ok(_) => "it has closed the connection".to_owned(),
             Err(error) if error.is_unreachable() => {
-                return Err(format!("cannot be reached ({})", error.cause()));
+                return Err(AskError::Unreachable { cause: error.cause().to_string() });
             }
             Err(error) => error.cause().to_string(),
         };
         let mismatch = self.at(&server.to_string()).tls_mismatch().await;
-        Err(format!("does not answer ({})", mismatch.unwrap_or(cause + self.tls_advice())))
+        Err(AskError::NoAnswer { cause: mismatch.unwrap_or(cause + self.tls_advice()) })
     }
 
     /// Asks a server for its role, zxid and version.
-    pub async fn ask_state(&self, server: &Server) -> Result<ServerState, String> {
+    pub async fn ask_state(&self, server: &Server) -> Result<ServerState, AskError> {
         Ok(ServerState::parse(&self.ask(server, "srvr").await?))
     }
 
     /// Asks a server for its ports and its process; `None` if it does not tell them.
-    pub async fn ask_ports(&self, server: &Server) -> Result<Option<Ports>, String> {
+    pub async fn ask_ports(&self, server: &Server) -> Result<Option<Ports>, AskError> {
         let word = format!("srvr{}", String::from_utf8_lossy(Ports::ARGUMENT));
         let began = Instant::now();
         match self.ask(server, &word).await {

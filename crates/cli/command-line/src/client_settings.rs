@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use client::{Credentials, Identity, KerberosLogin, Tickets};
 use config::{Krb5Conf, Origin, SystemProperties, login_config};
+use ops::Failure;
 use tls::rustls::ClientConfig;
 use tls::{Family, Password, Settings, StoreFile, StoreKind};
 
@@ -22,8 +23,8 @@ impl ClientSettings {
     ///
     /// # Errors
     /// When the file or a variable cannot be read.
-    pub fn load(properties: &[String], file: Option<&str>) -> Result<Self, String> {
-        settings(properties, file).map(ClientSettings)
+    pub fn load(properties: &[String], file: Option<&str>) -> Result<Self, Failure> {
+        settings(properties, file).map(ClientSettings).map_err(Failure::invalid)
     }
 
     /// `zookeeper.client.secure`
@@ -31,10 +32,10 @@ impl ClientSettings {
         self.0.is_true("zookeeper.client.secure")
     }
 
-    pub(crate) fn tls(&self, options: &addressing::Settings) -> Result<Arc<ClientConfig>, String> {
+    pub(crate) fn tls(&self, options: &addressing::Settings) -> Result<Arc<ClientConfig>, Failure> {
         let config = self.tls_settings(options);
         let config = config.and_then(|tls| tls::reporting_client_config(&tls, report_reload));
-        config.map_err(|error| format!("Cannot set up TLS: {error}"))
+        config.map_err(|error| Failure::invalid(format!("Cannot set up TLS: {error}")))
     }
 
     /// The files of the options replace Java's stores.
@@ -59,8 +60,8 @@ impl ClientSettings {
     }
 
     /// The SASL identity, if one is configured.
-    pub fn login(&self) -> Result<Option<Identity>, String> {
-        login(&self.0)
+    pub fn login(&self) -> Result<Option<Identity>, Failure> {
+        login(&self.0).map_err(Failure::invalid)
     }
 
     /// `jute.maxbuffer`, if it is set to a number.

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use client::Client;
+use ops::Failure;
 
 /// Far above any sensible `jute.maxbuffer`; it stops an endless input.
 const VALUE_MAX_BYTES: u64 = 256 << 20;
@@ -31,7 +32,7 @@ pub async fn check_piped_value(
     path: &str,
     file: &Path,
     value: &[u8],
-) -> Result<(), String> {
+) -> Result<(), Failure> {
     let is_pipe = file == Path::new("-") || (!file.is_file() && file != Path::new("/dev/null"));
     if !is_pipe || !value.is_empty() {
         return Ok(());
@@ -41,7 +42,9 @@ pub async fn check_piped_value(
     if stat.is_ok_and(|stat| stat.is_none_or(|stat| stat.data_length == 0)) {
         return Ok(());
     }
-    Err(format!("the input is empty, so {path} keeps its value; to empty it, use `set {path} ''`"))
+    Err(Failure::new(format!(
+        "the input is empty, so {path} keeps its value; to empty it, use `set {path} ''`"
+    )))
 }
 
 /// `-` is standard input.

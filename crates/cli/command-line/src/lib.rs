@@ -18,14 +18,14 @@ mod usage;
 mod values;
 
 pub use addressing::{Contexts, Settings, Target, TargetArgs, parse_servers};
-pub use client_port::ClientPort;
+pub use client_port::{AskError, ClientPort};
 pub use client_settings::{ClientSettings, tls_for_words};
 pub use connection::{CLEANUP_TIMEOUT, Connection, outage};
 pub use folders::state_dir;
 pub use input::{check_piped_value, literal_value, oversize_hint, read_value};
 pub use ops::{
-    Failure, Moment, closest_name, complete_path, escape_controls, exit_code, lenient_znode_path,
-    time_text, znode_path,
+    Failure, FailureKind, Moment, closest_name, complete_path, escape_controls, exit_code,
+    lenient_znode_path, time_text, znode_path,
 };
 pub use output::{Output, write_stdout};
 pub use progress::Progress;

@@ -3,7 +3,7 @@
 use std::path::{self, PathBuf};
 
 use clap::Subcommand;
-use command_line::{Contexts, Failure, Output, Settings, TargetArgs, escape_controls};
+use command_line::{Contexts, Failure, FailureKind, Output, Settings, TargetArgs, escape_controls};
 use serde_json::json;
 
 const EXAMPLES: &str = "\
@@ -81,7 +81,7 @@ impl Args {
         let file = Contexts::update(|all| match all.contexts.insert(name.to_owned(), settings) {
             Some(_) if !replaces => {
                 let text = format!("the context {name} exists; pass --replace to replace it");
-                Err(Failure::new(text).named("conflict"))
+                Err(Failure::new(text).with_kind(FailureKind::Conflict))
             }
             _ => Ok(()),
         })?;

@@ -34,6 +34,12 @@ pub(crate) struct Ensemble {
     connections: BTreeMap<String, Connection>,
 }
 
+/// A server to ask, or why it cannot be asked.
+struct Contact {
+    address: String,
+    source: Result<Source, Failure>,
+}
+
 impl Ensemble {
     pub async fn new(target: &Target, output: Output) -> Result<Self, Failure> {
         if !target.prefers_admin() {
@@ -82,28 +88,28 @@ impl Ensemble {
     }
 
     async fn ask_members(&mut self, question: &Question) -> Vec<Answer> {
-        let mut sources = self.admin_ports();
+        let mut contacts = self.admin_ports();
         for address in self.named.clone() {
-            sources.push((address.clone(), self.client_port(&address)));
+            contacts.push(self.client_port(&address));
         }
-        let mut answers = self.ask_all(sources, question).await;
+        let mut answers = self.ask_all(contacts, question).await;
         // A named server that is down may be any of the members that seem to be missing.
         let mut unidentified = answers.iter().filter(|answer| answer.id.is_none()).count();
-        let mut sources = Vec::new();
+        let mut contacts = Vec::new();
         let mut ids = Vec::new();
         for (member, address) in missing_members(&answers) {
             let same = answers.iter_mut().find(|answer| Some(&answer.address) == address.as_ref());
             match (same, address) {
                 (Some(same), _) if same.id.is_none() => same.id = Some(member.id),
                 (None, Some(address)) => {
-                    sources.push((address.clone(), self.client_port(&address)));
+                    contacts.push(self.client_port(&address));
                     ids.push(member.id);
                 }
                 _ if unidentified > 0 => unidentified -= 1,
                 _ => answers.push(port_unknown(member.id, member.host)),
             }
         }
-        for (answer, id) in self.ask_all(sources, question).await.into_iter().zip(ids) {
+        for (answer, id) in self.ask_all(contacts, question).await.into_iter().zip(ids) {
             answers.push(match answer.id {
                 Some(other) if other & 0xff != id & 0xff => port_unknown(id, answer.address),
                 _ => Answer { id: Some(id), ..answer },
@@ -124,16 +130,20 @@ impl Ensemble {
         let _ = timeout(CLEANUP_TIMEOUT, closing.join_all()).await;
     }
 
-    fn admin_ports(&self) -> Vec<(String, Result<Source, Failure>)> {
+    fn admin_ports(&self) -> Vec<Contact> {
         let Some(admin) = &self.admin else { return Vec::new() };
-        let source = |url: &Url| {
-            (url.origin().ascii_serialization(), Ok(Source::AdminPort(admin.clone(), url.clone())))
+        let source = |url: &Url| Contact {
+            address: url.origin().ascii_serialization(),
+            source: Ok(Source::AdminPort(admin.clone(), url.clone())),
         };
         admin.urls().iter().map(source).collect()
     }
 
-    fn client_port(&mut self, address: &str) -> Result<Source, Failure> {
-        self.client(address).map(Source::ClientPort)
+    fn client_port(&mut self, address: &str) -> Contact {
+        Contact {
+            address: address.to_owned(),
+            source: self.client(address).map(Source::ClientPort),
+        }
     }
 
     /// The session with the server at `address`.
@@ -145,32 +155,31 @@ impl Ensemble {
         Ok(self.connections[address].source.client())
     }
 
-    async fn ask_all(
-        &self,
-        sources: Vec<(String, Result<Source, Failure>)>,
-        question: &Question,
-    ) -> Vec<Answer> {
-        let ask = async |(address, source): (String, Result<Source, Failure>)| {
-            let (mut id, mut report) = match source {
-                Ok(source) => source.ask(question).await,
-                Err(failure) => (None, Err(failure.message)),
-            };
-            // Without a quorum there is no session, and no load; but that is when the rest is needed.
-            let has_no_session = || {
-                self.connections.get(&address).is_some_and(|connection| {
-                    connection.source.client().state() != client::State::Connected
-                })
-            };
-            if report.is_err()
-                && question.query.topic != Topic::Load
-                && has_no_session()
-                && let Some(admin) = self.admin_port_of(&address).await
-            {
-                (id, report) = admin.ask(question).await;
-            }
-            Answer { id, address, report }
+    async fn ask_all(&self, contacts: Vec<Contact>, question: &Question) -> Vec<Answer> {
+        join_all(contacts.into_iter().map(|contact| self.ask_one(contact, question))).await
+    }
+
+    async fn ask_one(&self, contact: Contact, question: &Question) -> Answer {
+        let Contact { address, source } = contact;
+        let answer = match source {
+            Ok(source) => source.ask(address, question).await,
+            Err(failure) => Answer { id: None, address, report: Err(failure.message) },
         };
-        join_all(sources.into_iter().map(ask)).await
+        // A server without a quorum gives no session and has no load. That is when its events are
+        // needed most, and its admin port still has them.
+        if answer.report.is_err()
+            && question.query.topic != Topic::Load
+            && self.is_disconnected(&answer.address)
+            && let Some(admin) = self.admin_port_of(&answer.address).await
+        {
+            return admin.ask(answer.address, question).await;
+        }
+        answer
+    }
+
+    fn is_disconnected(&self, address: &str) -> bool {
+        let Some(connection) = self.connections.get(address) else { return false };
+        connection.source.client().state() != client::State::Connected
     }
 
     async fn admin_port_of(&self, address: &str) -> Option<Source> {

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::io::{IsTerminal, stdin};
 
 use command_line::prompt::confirm;
-use command_line::{Failure, Outcome, Output, Target, TargetArgs, escape_controls, parse_servers};
+use command_line::{
+    Failure, FailureKind, Outcome, Output, Target, TargetArgs, escape_controls, parse_servers,
+};
 use futures_util::future::join_all;
 use ops::admin_port::{self, AdminClient, Error, Method, Url};
 use serde::{Deserialize, Serialize};
@@ -77,7 +79,7 @@ impl Args {
                 "there is no session {id} on {}; `oxkeeper session list` shows them",
                 target.name()
             );
-            return Err(Failure::new(text).named("no_session"));
+            return Err(Failure::new(text).with_kind(FailureKind::NoSession));
         };
         let from =
             session.address.as_ref().map(|address| format!(" of {address}")).unwrap_or_default();

@@ -21,7 +21,8 @@ pub mod exit_code {
     pub const SIGNAL_BASE: u8 = 128;
 }
 
-#[derive(Debug)]
+/// Why an operation has failed, for a user and for a program.
+#[derive(Debug, Clone)]
 pub struct Failure {
     /// Empty if there is nothing to report.
     pub message: String,
@@ -29,7 +30,49 @@ pub struct Failure {
     /// The server's error, if there is one.
     pub code: Option<ErrorCode>,
     /// The `code` of its JSON, if neither the server's error nor the exit code gives that.
-    pub name: Option<String>,
+    pub kind: Option<FailureKind>,
+}
+
+/// The cases of failure that a program can tell apart.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum FailureKind {
+    BadRequest,
+    Conflict,
+    Failed,
+    Limit,
+    LockOut,
+    NeedsConfirmation,
+    NoPermission,
+    NoQuorum,
+    NoSession,
+    NotEmpty,
+    NotFound,
+    Unreachable,
+    Unsupported,
+    /// The code with which an admin port has refused, passed on as it is.
+    Remote(String),
+}
+
+impl FailureKind {
+    /// The `code` of a JSON error.
+    pub fn name(&self) -> &str {
+        match self {
+            FailureKind::BadRequest => "bad_request",
+            FailureKind::Conflict => "conflict",
+            FailureKind::Failed => "failed",
+            FailureKind::Limit => "limit",
+            FailureKind::LockOut => "lock_out",
+            FailureKind::NeedsConfirmation => "needs_confirmation",
+            FailureKind::NoPermission => "no_permission",
+            FailureKind::NoQuorum => "no_quorum",
+            FailureKind::NoSession => "no_session",
+            FailureKind::NotEmpty => "not_empty",
+            FailureKind::NotFound => "not_found",
+            FailureKind::Unreachable => "unreachable",
+            FailureKind::Unsupported => "unsupported",
+            FailureKind::Remote(name) => name,
+        }
+    }
 }
 
 /// The `code` of a JSON error, in every command and on the admin port.
@@ -54,21 +97,21 @@ pub fn code_name(code: ErrorCode) -> &'static str {
 
 impl Failure {
     pub fn new(message: impl Into<String>) -> Self {
-        Failure { message: message.into(), exit_code: None, code: None, name: None }
+        Failure { message: message.into(), exit_code: None, code: None, kind: None }
     }
 
     /// An option, a variable or a file of settings cannot be used.
     pub fn invalid(message: impl Into<String>) -> Self {
-        Failure::new(message).named("bad_request")
+        Failure::new(message).with_kind(FailureKind::BadRequest)
     }
 
-    pub fn named(self, name: &str) -> Self {
-        Failure { name: Some(name.to_owned()), ..self }
+    pub fn with_kind(self, kind: FailureKind) -> Self {
+        Failure { kind: Some(kind), ..self }
     }
 
     /// The nested object is the form of earlier releases.
     pub fn to_json(&self) -> Value {
-        let name = self.name.as_deref().or(self.code.map(code_name));
+        let name = self.kind.as_ref().map(FailureKind::name).or(self.code.map(code_name));
         let name = name.unwrap_or(match self.exit_code {
             Some(exit_code::TIMED_OUT) => "timeout",
             Some(exit_code::LOCK_LOST) => "lock_lost",
@@ -115,14 +158,15 @@ impl From<admin_port::Error> for Failure {
         use admin_port::Error;
         let is_lower_case =
             |code: &&str| code.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
-        let name = match &error {
-            Error::Usage(_) => "bad_request",
-            Error::Io { .. } | Error::Ended { .. } => "unreachable",
-            Error::Refused { body, .. } => {
-                body["code"].as_str().filter(is_lower_case).unwrap_or("failed")
-            }
-            Error::Malformed { .. } => "failed",
+        let kind = match &error {
+            Error::Usage(_) => FailureKind::BadRequest,
+            Error::Io { .. } | Error::Ended { .. } => FailureKind::Unreachable,
+            Error::Refused { body, .. } => match body["code"].as_str().filter(is_lower_case) {
+                Some(code) => FailureKind::Remote(code.to_owned()),
+                None => FailureKind::Failed,
+            },
+            Error::Malformed { .. } => FailureKind::Failed,
         };
-        Failure::new(error.to_string()).named(name)
+        Failure::new(error.to_string()).with_kind(kind)
     }
 }

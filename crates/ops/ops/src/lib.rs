@@ -26,7 +26,7 @@ pub mod subtree;
 mod text;
 
 pub use backoff::Backoff;
-pub use failure::{Failure, code_name, exit_code};
+pub use failure::{Failure, FailureKind, code_name, exit_code};
 pub use moment::{Moment, time_text};
 pub use path_checks::{check_local_dir, complete_path, lenient_znode_path, znode_path};
 pub use text::{closest_name, counted, escape_controls};

@@ -5,7 +5,9 @@ mod text;
 use std::fmt::Display;
 use std::path::Path;
 
-use command_line::{Failure, Outcome, Output, TargetArgs, block_on, prompt, write_stdout};
+use command_line::{
+    Failure, FailureKind, Outcome, Output, TargetArgs, block_on, prompt, write_stdout,
+};
 use commands::RecoverArgs;
 use config::Config;
 use serde_json::json;
@@ -27,7 +29,9 @@ pub(crate) fn run(args: &RecoverArgs, target: &TargetArgs, output: Output) -> Ou
     }
     let mut result = json!({ "servers": text::servers_json(&config, &survey), "changed": false });
     let plan = survey.plan(args.above_epoch);
-    let Some(mut plan) = plan.map_err(|refusal| failure(refusal).named("conflict"))? else {
+    let Some(mut plan) =
+        plan.map_err(|refusal| failure(refusal).with_kind(FailureKind::Conflict))?
+    else {
         output.result("This server has been recovered already. Nothing was changed.", &result)?;
         return Ok(0);
     };
@@ -44,7 +48,7 @@ pub(crate) fn run(args: &RecoverArgs, target: &TargetArgs, output: Output) -> Ou
         return Ok(0);
     }
     if survey.is_running() {
-        return Err(failure(STOP_FIRST).named("conflict"));
+        return Err(failure(STOP_FIRST).with_kind(FailureKind::Conflict));
     }
     if !args.yes {
         let question = format!("Recover server {}; acknowledged writes may be lost", survey.me);

@@ -105,7 +105,10 @@ fn describe(code: ErrorCode) -> (StatusCode, &'static str, &'static str) {
 impl From<client::Error> for Error {
     fn from(error: client::Error) -> Self {
         let response = Error::of_code(error.code(), &error);
-        error.path().into_iter().fold(response, |response, path| response.with("path", path))
+        match error.path() {
+            Some(path) => response.with("path", path),
+            None => response,
+        }
     }
 }
 

@@ -97,13 +97,17 @@ async fn create_node(caller: Caller, path: String, body: Bytes) -> Result {
     caller.check_size(&path, data.as_deref(), request.acl.as_deref().unwrap_or_default())?;
     let acl = request.acl.as_deref().map_or_else(|| Ok(AclList::open()), parse_acl)?;
     let node = || {
-        let node = NewNode::from(match request.mode {
+        let mut node = NewNode::from(match request.mode {
             Mode::Persistent => CreateMode::Persistent,
             Mode::Sequential => CreateMode::PersistentSequential,
             Mode::Container => CreateMode::Container,
         });
-        let node = data.as_deref().into_iter().fold(node, NewNode::data);
-        let node = request.ttl.map(Duration::from_millis).into_iter().fold(node, NewNode::ttl);
+        if let Some(data) = data.as_deref() {
+            node = node.data(data);
+        }
+        if let Some(ttl_ms) = request.ttl {
+            node = node.ttl(Duration::from_millis(ttl_ms));
+        }
         node.acl(acl.clone())
     };
     let client = &caller.client;

@@ -66,8 +66,11 @@ impl Sessions {
         // With sslQuorum, the network between the servers is not trusted with a password.
         let may_forward = member.tls.is_some() || !access.config().ensemble.tls.enabled;
         self.get(access, Some(address), || {
-            let (client, _) =
-                member.tls.clone().into_iter().fold(options(), Options::tls).open(address)?;
+            let mut options = options();
+            if let Some(tls) = member.tls.clone() {
+                options = options.tls(tls);
+            }
+            let (client, _) = options.open(address)?;
             if let Some(credentials) = access.digest_credentials().filter(|_| may_forward) {
                 drop(client.add_auth("digest", credentials));
             }

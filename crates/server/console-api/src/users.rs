@@ -10,10 +10,10 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use client::Server;
 use futures_util::future::join_all;
-use ops::Failure;
 use ops::access::report::{self, ServerRefusals};
 use ops::access::store::{self, Stored};
 use ops::access::{Edit, Plan};
+use ops::{Failure, FailureKind};
 use serde::Deserialize;
 use serde_json::json;
 use tokio::time::timeout;
@@ -58,7 +58,7 @@ pub(crate) async fn change(
     let change = parse_body(&body)?;
     let edit = on_thread(move || Edit::new(change).map_err(to_error)).await?;
     let agree = |Plan { text, .. }| {
-        let refusal = Failure::new(text).named("needs_confirmation");
+        let refusal = Failure::new(text).with_kind(FailureKind::NeedsConfirmation);
         std::future::ready(if query.confirm { Ok(()) } else { Err(refusal) })
     };
     respond(&store::change(&caller.client, &edit, agree).await.map_err(to_error)?)
@@ -109,12 +109,12 @@ fn respond(stored: &Stored) -> Result {
 }
 
 fn to_error(failure: Failure) -> Error {
-    let Some(name) = failure.name.clone() else { return failure.into() };
-    let status = match &*name {
-        "bad_request" => StatusCode::BAD_REQUEST,
-        "no_permission" => StatusCode::FORBIDDEN,
-        "not_found" => StatusCode::NOT_FOUND,
+    let Some(kind) = failure.kind.clone() else { return failure.into() };
+    let status = match kind {
+        FailureKind::BadRequest => StatusCode::BAD_REQUEST,
+        FailureKind::NoPermission => StatusCode::FORBIDDEN,
+        FailureKind::NotFound => StatusCode::NOT_FOUND,
         _ => StatusCode::CONFLICT,
     };
-    Error::new(status, failure.message).with("code", name)
+    Error::new(status, failure.message).with("code", kind.name())
 }

@@ -66,7 +66,7 @@ impl<'a> Shell<'a> {
         target.java_settings().map_err(|failure| Failure { exit_code: 2, ..failure.into() })?;
         let output = Output { name: "cli", is_json: console.is_json(), is_quiet: false };
         let port = target.client_port(output).await?;
-        let login = port.settings.login().map_err(Failure::new)?;
+        let login = port.settings.login().map_err(|failure| Failure::new(failure.message))?;
         let (client, watcher) = open(&startup, &port, login.clone())?;
         let is_terminal = startup.command.is_empty()
             && std::io::stdin().is_terminal()
@@ -371,9 +371,15 @@ fn open(
     port: &ClientPort,
     login: Option<Identity>,
 ) -> Result<(Client, Watcher), Failure> {
-    let options = Options::new().session_timeout(startup.timeout()?).read_only(startup.read_only);
-    let options = port.tls.clone().into_iter().fold(options, Options::tls);
-    let options = login.into_iter().fold(options, Options::login);
+    let mut options =
+        Options::new().session_timeout(startup.timeout()?).read_only(startup.read_only);
+    if let Some(tls) = port.tls.clone() {
+        options = options.tls(tls);
+    }
+    if let Some(login) = login {
+        options = options.login(login);
+    }
+
     let (client, watcher) = options.open(&port.servers)?;
     for (scheme, credentials) in &port.logins {
         drop(client.add_auth(scheme, credentials.as_bytes()));

@@ -7,7 +7,7 @@ use ops::{Failure, closest_name};
 
 use super::contexts::Contexts;
 use super::settings::{Settings, variable};
-use super::{Source, Target};
+use super::{Layer, Source, Target};
 use crate::values::positive_duration;
 
 #[derive(Debug, Clone, Default, Args)]
@@ -31,8 +31,8 @@ impl TargetArgs {
     /// How many of `args` the option at their start takes up; `None` if it is none of these.
     pub fn option_len(args: &[impl AsRef<str>]) -> Option<usize> {
         let option = args.first()?.as_ref().strip_prefix("--")?;
-        let (name, has_value) =
-            option.split_once('=').map_or((option, false), |parts| (parts.0, true));
+        let name = option.split_once('=').map_or(option, |(name, _)| name);
+        let has_value = option.contains('=');
         let command = Self::augment_args(Command::new(""));
         let known = command.get_arguments().find(|arg| arg.get_long() == Some(name))?;
         let needs_value = known.get_action().takes_values() && !known.is_require_equals_set();
@@ -82,10 +82,13 @@ impl TargetArgs {
             return Err(Failure::invalid("'' names no server; give host:port[,host:port...]"));
         }
         let has_variable = variables.has_address();
-        let mut layers =
-            vec![(Source::Option, self.settings.clone()), (Source::Variable, variables)];
+        let mut layers = vec![
+            Layer { source: Source::Option, settings: self.settings.clone() },
+            Layer { source: Source::Variable, settings: variables },
+        ];
+        let context = |settings| Layer { source: Source::Context, settings };
         match (&self.context, variable("OXKEEPER_CONTEXT")?) {
-            (Some(name), _) => layers.insert(1, (Source::Context, Contexts::load()?.get(name)?)),
+            (Some(name), _) => layers.insert(1, context(Contexts::load()?.get(name)?)),
             // The login of one ensemble is not sent to another.
             (None, _) if is_named => {}
             (None, Some(_)) if has_variable => {
@@ -94,12 +97,10 @@ impl TargetArgs {
                      one, or pass --context",
                 ));
             }
-            (None, Some(name)) => layers.push((Source::Context, Contexts::load()?.get(&name)?)),
+            (None, Some(name)) => layers.push(context(Contexts::load()?.get(&name)?)),
             (None, None) if has_variable => {}
             (None, None) => {
-                layers.extend(
-                    Contexts::load()?.current()?.map(|settings| (Source::Context, settings)),
-                );
+                layers.extend(Contexts::load()?.current()?.map(context));
             }
         }
         Target::new(&layers, self.session_timeout)

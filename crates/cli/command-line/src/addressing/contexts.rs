@@ -5,7 +5,7 @@ use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use ops::{Failure, closest_name};
+use ops::{Failure, FailureKind, closest_name};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -63,7 +63,7 @@ impl Contexts {
                     format!("did you mean {similar}?")
                 });
                 Err(Failure::new(format!("there is no context {name}; {advice}"))
-                    .named("not_found"))
+                    .with_kind(FailureKind::NotFound))
             }
         }
     }

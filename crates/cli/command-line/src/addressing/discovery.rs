@@ -6,13 +6,16 @@
 use client::Server;
 use futures_util::future::join_all;
 use net::{Port, Ports, is_loopback};
-use ops::Failure;
 use ops::admin_port::{AdminClient, Error, Method, StatusCode, Url, parse_url};
+use ops::{Failure, FailureKind};
 
 use super::{Address, Target, parse_servers};
 use crate::client_port::{ASK_TIMEOUT, ClientPort};
 use crate::output::Output;
 use crate::tls_probe::speaks_tls;
+
+/// Far above a server's list of its ports; it stops the endless answer of another program.
+const PORTS_MAX_BYTES: usize = 4096;
 
 impl Target {
     /// A URL without a scheme means HTTPS if there are TLS files and the port speaks TLS.
@@ -46,7 +49,7 @@ impl Target {
         });
         let problems = problems.collect::<Vec<_>>().join("; ");
         let text = format!("cannot find the admin port: {problems}. Name it with --admin");
-        Err(Failure::new(text).named("unreachable"))
+        Err(Failure::new(text).with_kind(FailureKind::Unreachable))
     }
 
     /// The error completes a sentence that begins with the server.
@@ -56,7 +59,7 @@ impl Target {
             && self.settings.tls.is_none()
             && speaks_tls(server).await == Some(false);
         let asked = if is_plain { ClientPort { tls: None, ..port.clone() } } else { port.clone() };
-        let ports = asked.ask_ports(server).await?;
+        let ports = asked.ask_ports(server).await.map_err(|error| error.to_string())?;
         let ports = ports.ok_or("does not tell it: it is Apache ZooKeeper or an older Oxkeeper")?;
         let has_password = self.logins.iter().any(|login| login.starts_with("digest:"));
         let (scheme, admin) = match (&ports.https, &ports.http) {
@@ -94,7 +97,7 @@ impl Target {
             let admin = url.origin().ascii_serialization();
             let text =
                 format!("cannot find the client port: {admin} {why}. Name it with --servers");
-            Failure::new(text).named("unreachable")
+            Failure::new(text).with_kind(FailureKind::Unreachable)
         };
         let Some(ports) = ports else {
             return Err(unknown("does not tell it: it is Apache ZooKeeper or an older Oxkeeper"));
@@ -117,7 +120,7 @@ impl Target {
                         return Ok(port);
                     }
                     Ok(_) => "is another server".to_owned(),
-                    Err(why) => why,
+                    Err(why) => why.to_string(),
                 };
                 problem.get_or_insert(format!("names {server}, which {why}"));
             }
@@ -142,7 +145,8 @@ impl Target {
 
     /// `--admin` must not be overruled by a variable or a context of another ensemble.
     pub(super) async fn check_same_server(&self, port: &ClientPort) -> Result<(), Failure> {
-        let process = self.first_admin().await?.1.map(|ports| ports.process);
+        let (_, ports) = self.first_admin().await?;
+        let process = ports.map(|ports| ports.process);
         if ports_of(port).await?.into_iter().any(|ports| Some(ports.process) == process) {
             Ok(())
         } else {
@@ -187,7 +191,7 @@ impl Target {
             response => response?,
         };
         let mut body = Vec::new();
-        while body.len() < 4096
+        while body.len() < PORTS_MAX_BYTES
             && let Some(chunk) = response.chunk().await.map_err(|error| Error::io(url, &error))?
         {
             body.extend_from_slice(&chunk);

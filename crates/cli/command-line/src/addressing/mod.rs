@@ -27,6 +27,7 @@ use crate::output::Output;
 const DEFAULT_SERVERS: &str = "localhost:2181";
 const DEFAULT_ADMIN: &str = "http://localhost:8080";
 
+/// Where a setting comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Source {
     Option,
@@ -41,7 +42,19 @@ struct Address {
     source: Source,
 }
 
-/// It has servers, an admin port, or both.
+/// The settings of one source.
+struct Layer {
+    source: Source,
+    settings: Settings,
+}
+
+/// An address, and the position of the layer that names it. The lower rank wins.
+struct RankedAddress {
+    rank: usize,
+    address: Address,
+}
+
+/// The ensemble that a command talks to, and its login. It has servers, an admin port, or both.
 #[derive(Clone)]
 pub struct Target {
     servers: Option<Address>,
@@ -52,39 +65,35 @@ pub struct Target {
     settings: Settings,
     logins: Vec<String>,
     /// Shared by the clones: the client configuration may be a pipe.
-    java: Arc<OnceLock<Result<ClientSettings, String>>>,
+    java: Arc<OnceLock<Result<ClientSettings, Failure>>>,
     pub session_timeout: Option<Duration>,
 }
 
 impl Target {
-    fn new(layers: &[(Source, Settings)], timeout: Option<Duration>) -> Result<Self, Failure> {
+    /// Combines `layers`, of which the first has the highest precedence.
+    fn new(layers: &[Layer], timeout: Option<Duration>) -> Result<Self, Failure> {
         let mut settings = Settings::default();
-        for (_, layer) in layers {
+        for layer in layers {
             // A folder that is overridden need not exist.
             if settings.cacert.is_some() && settings.cert.is_some() {
-                settings.complete(layer)
+                settings.complete(&layer.settings)
             } else {
-                settings.complete(&layer.with_files_of_tls_dir()?)
+                settings.complete(&layer.settings.with_files_of_tls_dir()?)
             }
         }
         if settings.key.is_some() && settings.cert.is_none() {
             return Err(Failure::invalid("--key needs --cert"));
         }
         // The addresses of a context are not mixed with those of the variables.
-        let context = layers.iter().position(|(source, _)| *source == Source::Context);
+        let context = layers.iter().position(|layer| layer.source == Source::Context);
         let layers = &layers[..context.map_or(layers.len(), |at| at + 1)];
-        let find = |field: fn(&Settings) -> Option<&str>| {
-            layers.iter().enumerate().find_map(|(rank, (source, layer))| {
-                Some((rank, Address { text: field(layer)?.to_owned(), source: *source }))
-            })
-        };
-        let servers = find(Settings::connect_string);
-        let mut admin = find(Settings::admin_list);
-        let is_overridden =
-            |admin: &mut (usize, _)| servers.as_ref().is_some_and(|servers| servers.0 < admin.0);
-        let overridden_admin = admin.take_if(is_overridden).map(|(_, address)| address);
-        let mut servers = servers.map(|servers| servers.1);
-        let mut admin = admin.map(|admin| admin.1);
+        let servers = first_address(layers, Settings::connect_string);
+        let mut admin = first_address(layers, Settings::admin_list);
+        let overridden = admin
+            .take_if(|admin| servers.as_ref().is_some_and(|servers| servers.rank < admin.rank));
+        let overridden_admin = overridden.map(|found| found.address);
+        let mut servers = servers.map(|found| found.address);
+        let mut admin = admin.map(|found| found.address);
         if servers.is_none() && admin.is_none() {
             let default = |text: &str| Some(Address { text: text.into(), source: Source::Default });
             servers = default(DEFAULT_SERVERS);
@@ -193,8 +202,7 @@ impl Target {
     pub fn client_port_at(&self, servers: &str, uses_tls: bool) -> Result<ClientPort, Failure> {
         let java = self.java_settings()?;
         let uses_tls = self.settings.tls.unwrap_or(uses_tls || java.is_secure());
-        let tls =
-            uses_tls.then(|| java.tls(&self.settings)).transpose().map_err(Failure::invalid)?;
+        let tls = uses_tls.then(|| java.tls(&self.settings)).transpose()?;
         // The other schemes come with the connection itself.
         let logins = self.logins.iter().filter_map(|login| login.split_once(':'));
         Ok(ClientPort {
@@ -212,7 +220,7 @@ impl Target {
         let properties: Vec<_> =
             properties.iter().map(|property| format!("-D{property}")).collect();
         let load = || ClientSettings::load(&properties, client_configuration.as_deref());
-        self.java.get_or_init(load).clone().map_err(Failure::invalid)
+        self.java.get_or_init(load).clone()
     }
 
     /// Whether the options or a context may add to the TLS settings of Java's client.
@@ -273,6 +281,14 @@ impl Target {
     fn has_tls_files(&self) -> bool {
         self.settings.cacert.is_some() || self.settings.cert.is_some()
     }
+}
+
+/// The value of `field` in the first layer that has one.
+fn first_address(layers: &[Layer], field: fn(&Settings) -> Option<&str>) -> Option<RankedAddress> {
+    layers.iter().enumerate().find_map(|(rank, layer)| {
+        let text = field(&layer.settings)?.to_owned();
+        Some(RankedAddress { rank, address: Address { text, source: layer.source } })
+    })
 }
 
 /// The chroot of a connect string, without a slash at its end: empty, or a path.

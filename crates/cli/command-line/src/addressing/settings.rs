@@ -1,6 +1,7 @@
 //! Where an ensemble is and how to log in: the same fields as options, as variables and in a context.
 
-use std::path::PathBuf;
+use std::io::Read;
+use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 
 use clap::builder::BoolishValueParser;
@@ -8,6 +9,8 @@ use ops::Failure;
 use ops::admin_port;
 use serde::{Deserialize, Serialize};
 use tls::folder;
+
+use super::{Layer, Source, Target};
 
 pub(crate) const TLS_DIR_VARIABLE: &str = "OXKEEPER_TLS_DIR";
 /// Far above any password; it stops an endless file.
@@ -126,9 +129,8 @@ impl Settings {
         for url in self.admin_list().into_iter().flat_map(|list| list.split(',')) {
             admin_port::parse_url(url)?;
         }
-        super::Target::new(&[(super::Source::Context, self.clone())], None)?
-            .full_path("/")
-            .map(drop)
+        let layer = Layer { source: Source::Context, settings: self.clone() };
+        Target::new(&[layer], None)?.full_path("/").map(drop)
     }
 
     /// Takes the TLS files that it lacks from its folder. A server may ask for no certificate, so
@@ -198,20 +200,24 @@ impl Settings {
                 "--password-file needs --auth digest:USER, without a password",
             ));
         };
-        let mut bytes = Vec::new();
-        let read = |opened| std::io::Read::take(opened, PASSWORD_MAX_BYTES);
-        let read =
-            fs::File::open(file).and_then(|opened| std::io::copy(&mut read(opened), &mut bytes));
-        let length = read.map_err(|error| Failure::file("read", file, &error))?;
-        let text = config::text::decode(&bytes);
-        let password = text.trim_end_matches(['\r', '\n']);
-        if password.is_empty() || password.contains('\n') || length == PASSWORD_MAX_BYTES {
-            let text = format!("{} must hold the password as its only line", file.display());
-            return Err(Failure::invalid(text));
-        }
+        let password = read_password(file)?;
         *user += &format!(":{password}");
         Ok(logins)
     }
+}
+
+fn read_password(file: &Path) -> Result<String, Failure> {
+    let mut bytes = Vec::new();
+    let read = fs::File::open(file)
+        .and_then(|opened| opened.take(PASSWORD_MAX_BYTES).read_to_end(&mut bytes));
+    let length = read.map_err(|error| Failure::file("read", file, &error))?;
+    let text = config::text::decode(&bytes);
+    let password = text.trim_end_matches(['\r', '\n']);
+    if password.is_empty() || password.contains('\n') || length as u64 == PASSWORD_MAX_BYTES {
+        let text = format!("{} must hold the password as its only line", file.display());
+        return Err(Failure::invalid(text));
+    }
+    Ok(password.to_owned())
 }
 
 fn user_without_password(auth: &str) -> bool {

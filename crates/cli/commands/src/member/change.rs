@@ -156,17 +156,17 @@ impl Change {
         if listed.peer_address() != new.peer_address {
             let id = new.id;
             let address = listed.peer_address();
-            return match self.leaving == Some(id) {
-                false => Err(Failure::new(format!(
+            if self.leaving != Some(id) {
+                return Err(Failure::new(format!(
                     "server {id} exists at {address}; choose another id, or use `member replace`"
-                ))),
-                true if listed.is_up() && listed.role != Role::Unknown => {
-                    Err(Failure::new(format!(
-                        "server {id} still runs at {address}; stop it, or give the new one another id"
-                    )))
-                }
-                true => check_quorum(&stay, 0).map(|()| Step::AddObserver),
-            };
+                )));
+            }
+            if listed.role.has_leader() {
+                return Err(Failure::new(format!(
+                    "server {id} still runs at {address}; stop it, or give the new one another id"
+                )));
+            }
+            return check_quorum(&stay, 0).map(|()| Step::AddObserver);
         }
         let id = new.id;
         if listed.voter {

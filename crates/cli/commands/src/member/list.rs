@@ -11,11 +11,13 @@ pub(super) fn print(list: &List, output: Output) -> Outcome {
 }
 
 pub(crate) fn note_problems(list: &List, output: Output) {
-    for member in list.members.iter().filter(|_| !output.is_json) {
-        member
-            .problem
-            .iter()
-            .for_each(|problem| output.note(&format!("server {}: {problem}", member.id)));
+    if output.is_json {
+        return;
+    }
+    for member in &list.members {
+        if let Some(problem) = &member.problem {
+            output.note(&format!("server {}: {problem}", member.id));
+        }
     }
 }
 

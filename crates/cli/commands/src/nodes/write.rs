@@ -69,7 +69,7 @@ impl Set {
         let value = self.value.read()?.unwrap_or_default();
         with_client(&self.target, output, async |client| {
             if let Some(file) = &self.value.file {
-                check_piped_value(client, path, file, &value).await.map_err(Failure::new)?;
+                check_piped_value(client, path, file, &value).await?;
             }
             let advice = "; `oxkeeper create` makes it";
             let stat = client.set(path, &value, self.version).await;
@@ -126,13 +126,21 @@ impl Create {
         };
         let value = self.value.read()?;
         let acl = self.acl()?;
-        let mode = match (self.sequential, self.container) {
-            (true, _) => CreateMode::PersistentSequential,
-            (_, true) => CreateMode::Container,
-            _ => CreateMode::Persistent,
+        let mode = if self.sequential {
+            CreateMode::PersistentSequential
+        } else if self.container {
+            CreateMode::Container
+        } else {
+            CreateMode::Persistent
         };
-        let node = self.ttl.into_iter().fold(NewNode::from(mode).acl(acl.clone()), NewNode::ttl);
-        let node = value.iter().fold(node, |node, value| node.data(value));
+        let mut node = NewNode::from(mode).acl(acl.clone());
+        if let Some(ttl) = self.ttl {
+            node = node.ttl(ttl);
+        }
+        if let Some(value) = &value {
+            node = node.data(value);
+        }
+
         let bytes = value.as_ref().map_or(0, Vec::len);
         // Otherwise a node that exists may lack what was asked for.
         let may_exist = self.parents
@@ -169,10 +177,7 @@ impl Create {
     fn acl(&self) -> Result<AclList, Failure> {
         let invalid =
             || Failure::invalid("--acl must be SCHEME:ID:PERMISSIONS, such as world:anyone:r");
-        // SHA-1 in Base64
-        const HASH_LEN_MIN: usize = 28;
-        let has_password = |entry: &String| matches!(entry.split(':').collect::<Vec<_>>()[..], ["digest", _, hash, _] if hash.len() < HASH_LEN_MIN);
-        if self.acl.iter().any(has_password) {
+        if self.acl.iter().any(|entry| has_password(entry)) {
             return Err(Failure::invalid(
                 "a digest ACL holds a hash, not the password; use --acl auth::cdrwa with --auth",
             ));
@@ -183,4 +188,12 @@ impl Create {
             subtree::parse_acl(&self.acl).ok_or_else(invalid)
         }
     }
+}
+
+/// Whether an ACL entry has a password in the place of a digest.
+fn has_password(entry: &str) -> bool {
+    /// The length of SHA-1 in Base64, the shortest digest.
+    const HASH_LEN_MIN: usize = 28;
+    let fields: Vec<_> = entry.split(':').collect();
+    matches!(fields[..], ["digest", _, hash, _] if hash.len() < HASH_LEN_MIN)
 }

@@ -208,10 +208,12 @@ impl Job<'_> {
         let due = due.unwrap_or(Duration::MAX);
         let is_killed = self.kill_at.is_some_and(|at| now >= at);
         let polls_group = self.status.is_some() && !self.is_reaper;
-        match (is_killed, polls_group || self.wants_terminal) {
-            (true, _) => POLL,
-            (false, true) => due.min(POLL),
-            (false, false) => due,
+        if is_killed {
+            POLL
+        } else if polls_group || self.wants_terminal {
+            due.min(POLL)
+        } else {
+            due
         }
     }
 
@@ -219,7 +221,9 @@ impl Job<'_> {
         match request {
             Request::Extend(deadline) => self.stop_at = Some(deadline.into()),
             Request::Forward(number) => {
-                Signal::try_from(number).into_iter().for_each(|signal| self.forward(signal));
+                if let Ok(signal) = Signal::try_from(number) {
+                    self.forward(signal);
+                }
             }
             Request::Stop => self.stop(),
             Request::Spawn { .. } => {}

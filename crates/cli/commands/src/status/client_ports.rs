@@ -2,7 +2,7 @@
 
 use admin_types::members::{List, Member, Role};
 use client::Server;
-use command_line::{ClientPort, Failure, Output, parse_servers};
+use command_line::{AskError, ClientPort, Failure, FailureKind, Output, parse_servers};
 use config::{Member as Line, Membership};
 use futures_util::future::join_all;
 use ops::probe::{ServerState, server_id_of};
@@ -12,7 +12,7 @@ struct Answer {
     server: Server,
     id: Option<i64>,
     is_observer: bool,
-    state: Result<ServerState, String>,
+    state: Result<ServerState, AskError>,
 }
 
 /// A line of the server list, and the client port that it probably means.
@@ -39,7 +39,7 @@ fn require_one(answers: &[Answer]) -> Result<(), Failure> {
     }
     let problems = answers.iter().filter_map(Answer::problem).collect::<Vec<_>>().join("; ");
     let text = format!("{problems}. Check --servers or OXKEEPER_SERVERS, and that a server runs");
-    Err(Failure::new(text).named("unreachable"))
+    Err(Failure::new(text).with_kind(FailureKind::Unreachable))
 }
 
 /// Only the servers that the user has named: without a leader, the server list cannot be read.

@@ -3,7 +3,7 @@
 mod client_ports;
 
 use admin_types::members::{List, Member, Role};
-use command_line::{Failure, Outcome, Output, Target, TargetArgs};
+use command_line::{Failure, FailureKind, Outcome, Output, Target, TargetArgs};
 use serde_json::json;
 
 use crate::member::list;
@@ -54,7 +54,7 @@ impl Args {
         list::note_problems(&list, output);
         if !has_quorum {
             let text = format!("{name} has no quorum; `oxkeeper doctor` looks for the cause");
-            return Err(Failure::new(text).named("no_quorum"));
+            return Err(Failure::new(text).with_kind(FailureKind::NoQuorum));
         }
         printed.map(|()| 0)
     }

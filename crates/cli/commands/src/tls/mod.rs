@@ -11,7 +11,9 @@ use std::path::{self, Path, PathBuf};
 use std::time::Duration;
 
 use clap::{ArgGroup, Subcommand};
-use command_line::{Failure, Outcome, Output, closest_name, duration_with_unit, prompt, time_text};
+use command_line::{
+    Failure, FailureKind, Outcome, Output, closest_name, duration_with_unit, prompt, time_text,
+};
 use serde_json::json;
 use tls::folder::{AUTHORITY, CERTIFICATE};
 
@@ -215,7 +217,7 @@ fn init(dir: &Path, holders: &[Holder], valid: Duration) -> Result<Authority, Fa
              name another directory",
             path.display()
         );
-        return Err(Failure::new(text).named("conflict"));
+        return Err(Failure::new(text).with_kind(FailureKind::Conflict));
     }
     fs::create_dir_all(dir).map_err(|error| Failure::file("create", dir, &error))?;
     Authority::create(dir, valid)

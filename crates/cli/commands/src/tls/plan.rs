@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use command_line::{Failure, Output, time_text};
+use command_line::{Failure, FailureKind, Output, time_text};
 use rcgen::KeyPair;
 use serde_json::json;
 use tls::folder::{AUTHORITY, CERTIFICATE, KEY, SETTING};
@@ -31,7 +31,7 @@ impl Step {
         if old.holder.is_server() != holder.is_server() {
             let kind = if old.holder.is_server() { "server" } else { "client" };
             let text = format!("{} belongs to a {kind}; choose another name", path.display());
-            return Err(Failure::new(text).named("conflict"));
+            return Err(Failure::new(text).with_kind(FailureKind::Conflict));
         }
         Ok(Step { holder, ..old })
     }

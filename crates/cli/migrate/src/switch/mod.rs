@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use command_line::prompt::confirm;
-use command_line::{Failure, Outcome};
+use command_line::{Failure, FailureKind, Outcome};
 use config::{Config, Ensemble};
 use serde_json::json;
 
@@ -261,7 +261,7 @@ impl<'a> Switch<'a> {
              their client ports with --servers, or pass --allow-downtime",
             others.summary
         );
-        Err(Failure::new(text).named("no_quorum"))
+        Err(Failure::new(text).with_kind(FailureKind::NoQuorum))
     }
 }
 

@@ -55,7 +55,8 @@ impl Switch<'_> {
         self.site.output.note(&format!("{cause}; going back to {}", earlier.name()));
         // A child that has not become a server yet would not be found.
         if let Some(mut child) = child.take().filter(|_| self.site.running(wanted).is_none()) {
-            let _ = (child.kill(), child.wait());
+            let _ = child.kill();
+            let _ = child.wait();
         }
         let timeout = timeout.max(RESTORE_TIMEOUT_MIN);
         let mut state = self.bring_up(earlier, &mut child, timeout).await;
@@ -185,8 +186,9 @@ async fn shell(line: &str, dir: &Path, timeout: Duration) -> Result<(), Failure>
                 ));
             }
             None if began.elapsed() > timeout => {
-                let _ =
-                    (kill(Pid::from_raw(-child.id().cast_signed()), Signal::SIGKILL), child.wait());
+                let group = Pid::from_raw(-child.id().cast_signed());
+                let _ = kill(group, Signal::SIGKILL);
+                let _ = child.wait();
                 return Err(failed(&"it has not ended in time"));
             }
             None => sleep(POLL_INTERVAL).await,

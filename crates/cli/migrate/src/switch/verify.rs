@@ -61,7 +61,7 @@ impl Switch<'_> {
     /// The error completes a sentence that begins with the server.
     async fn state(&self, kind: Kind) -> Result<String, String> {
         let (server, port) = self.site.own_port(&self.config).map_err(|failure| failure.message)?;
-        let srvr = port.ask(&server, "srvr").await?;
+        let srvr = port.ask(&server, "srvr").await.map_err(|error| error.to_string())?;
         let is_own = Srvr(&srvr).version().is_some_and(|version| version.contains("oxkeeper"));
         let mode = Srvr(&srvr)
             .mode()
@@ -79,7 +79,12 @@ impl Switch<'_> {
         if opened.is_err() && connection.source.client().session().id.0 == 0 {
             return Err("opens no session".to_owned());
         }
-        match port.ask_ports(&server).await?.and_then(|ports| ports.has_equal_digest) {
+        match port
+            .ask_ports(&server)
+            .await
+            .map_err(|error| error.to_string())?
+            .and_then(|ports| ports.has_equal_digest)
+        {
             Some(true) => Ok(format!("serves as {mode} with an equal digest")),
             Some(false) => Err("has another digest than the leader".to_owned()),
             None => Ok(format!("serves as {mode}; there was no digest to compare")),

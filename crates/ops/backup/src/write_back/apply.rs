@@ -208,8 +208,11 @@ impl<'a> Writer<'a> {
             }
             EphemeralType::Void | EphemeralType::Session => NewNode::from(CreateMode::Persistent),
         };
-        let data = node.data.bytes().filter(|_| !is_oversized(node));
-        data.into_iter().fold(new_node.acl(self.first_acl(index)), NewNode::data)
+        let new_node = new_node.acl(self.first_acl(index));
+        match node.data.bytes() {
+            Some(data) if !is_oversized(node) => new_node.data(data),
+            _ => new_node,
+        }
     }
 }
 

@@ -160,7 +160,9 @@ impl Subtree {
     fn push(&mut self, tree: &DataTree, id: NodeId, path: &str, parent: Option<usize>) -> usize {
         let index = self.nodes.len();
         self.nodes.push(Node::of(tree, id, path));
-        parent.into_iter().for_each(|parent| self.nodes[parent].children.push(index));
+        if let Some(parent) = parent {
+            self.nodes[parent].children.push(index);
+        }
         index
     }
 }

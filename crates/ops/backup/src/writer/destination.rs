@@ -108,9 +108,9 @@ impl Destination {
             self.manifest = manifest;
             self.retention = Some(retention);
         }
-        self.retention
-            .iter_mut()
-            .for_each(|retention| retention.clock.observe(status.clock.as_ref()));
+        if let Some(retention) = &mut self.retention {
+            retention.clock.observe(status.clock.as_ref());
+        }
         Ok(())
     }
 

@@ -110,7 +110,9 @@ impl<'a> Shipper<'a> {
             let is_heartbeat = match stream.next() {
                 Ok(Some(LogItem::Txn(header, txn))) => {
                     self.append(header, txn)?;
-                    progress.iter_mut().for_each(|progress| progress.add(1));
+                    if let Some(progress) = &mut progress {
+                        progress.add(1);
+                    }
                     false
                 }
                 Ok(Some(LogItem::Heartbeat { time_ms })) => {

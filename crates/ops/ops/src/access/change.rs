@@ -8,7 +8,7 @@ use rbac::{Alias, Capability, Document, Login, Mode, Password, Role, SessionKey,
 use serde::Deserialize;
 
 use crate::subtree;
-use crate::{Failure, closest_name, znode_path};
+use crate::{Failure, FailureKind, closest_name, znode_path};
 
 const PASSWORD_MAX_BYTES: usize = 1024;
 
@@ -153,7 +153,9 @@ impl Edit {
                 find(&mut document.users, "user", name)?;
                 document.users.remove(name);
                 let was_ever_enabled = document.session_key.is_some();
-                document.removed.extend(was_ever_enabled.then(|| name.clone()));
+                if was_ever_enabled {
+                    document.removed.insert(name.clone());
+                }
             }
             Change::GrantRole { name, path, permissions, capabilities } => {
                 let role = document.roles.entry(name.clone()).or_default();
@@ -166,7 +168,9 @@ impl Edit {
             Change::RemoveRole { name } => {
                 find(&mut document.roles, "role", name)?;
                 document.roles.remove(name);
-                document.users.values_mut().for_each(|user| _ = user.roles.remove(name));
+                for user in document.users.values_mut() {
+                    user.roles.remove(name);
+                }
             }
             Change::Enable {} => {
                 document.mode = Mode::Enabled;
@@ -175,7 +179,7 @@ impl Edit {
             Change::DryRun {} if document.mode == Mode::Enabled => {
                 let text = "access control is enabled already; oxkeeper access status shows what it \
                             refuses";
-                return Err(Failure::new(text).named("conflict"));
+                return Err(Failure::new(text).with_kind(FailureKind::Conflict));
             }
             Change::DryRun {} => document.mode = Mode::DryRun,
             Change::Disable {} => document.mode = Mode::Disabled,
@@ -251,7 +255,7 @@ pub(crate) fn missing<T>(all: &BTreeMap<String, T>, kind: &str, name: &str) -> F
         Some(closest) => format!("did you mean {closest}?"),
         None => format!("see oxkeeper {kind} list"),
     };
-    Failure::new(format!("there is no {kind} {name}; {advice}")).named("not_found")
+    Failure::new(format!("there is no {kind} {name}; {advice}")).with_kind(FailureKind::NotFound)
 }
 
 fn find<'a, T>(
@@ -278,7 +282,7 @@ fn add_user(
     if document.users.insert(name.to_owned(), user).is_some() {
         let text =
             format!("user {name} exists; change it with oxkeeper user password or user grant");
-        return Err(Failure::new(text).named("conflict"));
+        return Err(Failure::new(text).with_kind(FailureKind::Conflict));
     }
     document.removed.remove(name);
     grant_user(document, name, items)
@@ -292,7 +296,7 @@ fn grant_user(document: &mut Document, name: &str, items: &UserItems) -> Result<
     for (other, user) in document.users.iter().filter(|(other, _)| *other != name) {
         if let Some(alias) = aliases.iter().find(|alias| user.aliases.contains(alias)) {
             let taken = rbac::Invalid::AliasTaken { alias: alias.clone(), user: other.clone() };
-            return Err(Failure::new(taken.to_string()).named("conflict"));
+            return Err(Failure::new(taken.to_string()).with_kind(FailureKind::Conflict));
         }
     }
     let user = find(&mut document.users, "user", name)?;
@@ -304,7 +308,7 @@ fn grant_user(document: &mut Document, name: &str, items: &UserItems) -> Result<
 /// A typing error must not pass for a revocation.
 fn lacks(holder: &str, what: impl std::fmt::Display) -> Failure {
     Failure::new(format!("{holder} does not have {what}, so nothing was changed"))
-        .named("not_found")
+        .with_kind(FailureKind::NotFound)
 }
 
 fn revoke_user(user: &mut User, name: &str, items: &UserItems) -> Result<(), Failure> {

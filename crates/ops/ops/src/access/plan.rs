@@ -23,41 +23,33 @@ impl Plan {
         new: &Document,
         status: &Status,
     ) -> Option<Self> {
-        let plan = |text, needs_consent| Some(Plan { text, needs_consent });
-        match (old.mode == Mode::Enabled, new.mode == Mode::Enabled) {
-            (false, true) => return plan(enabling(new, status), true),
-            (true, false) => return plan(disabling(old), true),
-            (true, true) => {
-                if let Some(paths) = only_protected_by(old, new) {
-                    let text = format!(
-                        "no role would have a grant on {paths} any more, which OPENS it to every \
-                         client that its ACLs admit. To keep it closed, revoke the permissions \
-                         and leave the path"
-                    );
-                    return plan(text, true);
-                }
-                if let Some(paths) = only_protected_by(new, old) {
-                    return plan(
-                        format!("protecting {paths} from clients without a role there"),
-                        false,
-                    );
-                }
-            }
-            (false, false) => {}
+        let was_enabled = old.mode == Mode::Enabled;
+        let is_enabled = new.mode == Mode::Enabled;
+        if was_enabled != is_enabled {
+            let text = if is_enabled { enabling(new, status) } else { disabling(old) };
+            return Some(Plan { text, needs_consent: true });
+        }
+        if is_enabled && let Some(paths) = only_protected_by(old, new) {
+            let text = format!(
+                "no role would have a grant on {paths} any more, which OPENS it to every client \
+                 that its ACLs admit. To keep it closed, revoke the permissions and leave the path"
+            );
+            return Some(Plan { text, needs_consent: true });
+        }
+        let notice = |text| Some(Plan { text, needs_consent: false });
+        if is_enabled && let Some(paths) = only_protected_by(new, old) {
+            return notice(format!("protecting {paths} from clients without a role there"));
         }
         match change {
-            Change::RemoveUser { name } => plan(format!("removing user {name}"), false),
+            Change::RemoveUser { name } => notice(format!("removing user {name}")),
             Change::RemoveRole { name } => {
                 let users = old.users.values().filter(|user| user.roles.contains(name)).count();
-                plan(format!("removing role {name}; users who lose it: {users}"), false)
+                notice(format!("removing role {name}; users who lose it: {users}"))
             }
             Change::AddUser { name, .. } | Change::GrantUser { name, .. }
                 if new.users[name].aliases.iter().any(is_every_address) =>
             {
-                plan(
-                    format!("EVERY CLIENT is user {name} by its address, and has its roles"),
-                    false,
-                )
+                notice(format!("EVERY CLIENT is user {name} by its address, and has its roles"))
             }
             _ => None,
         }

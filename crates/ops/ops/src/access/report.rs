@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::change::missing;
 use super::store::explain as explain_error;
 use super::view::letters;
-use crate::Failure;
 use crate::subtree::{self, acl_word};
+use crate::{Failure, FailureKind};
 
 #[derive(Debug, Deserialize)]
 pub struct Status {
@@ -135,7 +135,7 @@ async fn ask<T: DeserializeOwned>(client: &Client, node: &str) -> Result<T, Fail
     let unsupported = || {
         let text =
             "this server has no users and roles: it is Apache ZooKeeper or an older Oxkeeper";
-        Failure::new(text).named("unsupported")
+        Failure::new(text).with_kind(FailureKind::Unsupported)
     };
     match client.get(node).await {
         // Anybody may have created a real node of this name.

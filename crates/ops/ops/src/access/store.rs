@@ -5,7 +5,7 @@ use rbac::{Document, NODE};
 
 use super::report::{self, Status};
 use super::{Edit, Plan};
-use crate::Failure;
+use crate::{Failure, FailureKind};
 
 /// How often a change is tried while others change the node too.
 const ATTEMPTS: usize = 100;
@@ -90,7 +90,7 @@ fn encode(document: &Document) -> Result<Vec<u8>, Failure> {
     let max_bytes = DOCUMENT_MAX_BYTES + document.former.encoded_bytes();
     Some(document.encode()).filter(|bytes| bytes.len() <= max_bytes).ok_or_else(|| {
         let text = format!("users and roles would exceed {DOCUMENT_MAX_BYTES} bytes; remove some");
-        Failure::new(text).named("limit")
+        Failure::new(text).with_kind(FailureKind::Limit)
     })
 }
 
@@ -113,30 +113,30 @@ fn lock_out() -> Failure {
                 password that does not expire, or whose principal, certificate or address the \
                 caller has: oxkeeper role grant admin --capability all, then oxkeeper user add \
                 admin --role admin --password-stdin";
-    Failure::new(text).named("lock_out")
+    Failure::new(text).with_kind(FailureKind::LockOut)
 }
 
 pub(crate) fn explain(error: Error) -> Failure {
-    let (message, name) = match error.code() {
+    let (message, kind) = match error.code() {
         ErrorCode::InvalidAcl => return lock_out(),
         ErrorCode::NoAuth => (
             "only an administrator may see or change users and roles; pass --auth for the super user \
              or for a user with all capabilities. The server's log has the exact reason"
                 .to_owned(),
-            "no_permission",
+            FailureKind::NoPermission,
         ),
         ErrorCode::Unimplemented => (
             "nothing was changed: the leader or another member is down, or is Apache ZooKeeper or an \
              older Oxkeeper, which would let everybody in. See oxkeeper member list and the leader's \
              log"
                 .to_owned(),
-            "unsupported",
+            FailureKind::Unsupported,
         ),
         ErrorCode::NotEmpty => (
             format!("somebody else has made {NODE}; remove it with: oxkeeper cli deleteall {NODE}"),
-            "not_empty",
+            FailureKind::NotEmpty,
         ),
         _ => return error.into(),
     };
-    Failure { code: Some(error.code()), ..Failure::new(message).named(name) }
+    Failure { code: Some(error.code()), ..Failure::new(message).with_kind(kind) }
 }

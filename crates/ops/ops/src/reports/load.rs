@@ -69,10 +69,9 @@ impl Answer {
 /// The sum of the servers' reports, and its JSON with a row for each server.
 pub fn summary(answers: &[Answer], sort: Sort, rows: usize) -> (Load, Value) {
     let mut load = Load::default();
-    answers
-        .iter()
-        .flat_map(|answer| &answer.report)
-        .for_each(|report| load.extend(report.load.clone()));
+    for report in answers.iter().flat_map(|answer| &answer.report) {
+        load.extend(report.load.clone());
+    }
     load.rank(sort, rows);
     let mut json = json!(load);
     json["servers"] = answers.iter().map(Answer::to_json).collect();

@@ -9,7 +9,7 @@ use client::Client;
 use tokio::time::timeout;
 
 use super::incidents::{by_own_clock, now_ms};
-use super::load::{self, LoadError};
+use super::load::{self, Answer, LoadError};
 use crate::admin_port::{self, AdminClient, Method, Url};
 use crate::probe::server_id_of;
 
@@ -30,8 +30,8 @@ pub struct Question {
 }
 
 impl Source {
-    /// The server's id if it has shown it, and the report or why there is none.
-    pub async fn ask(self, question: &Question) -> (Option<i64>, Result<Report, String>) {
+    /// Asks the server, which the answer calls `address`. Its id may be known even without a report.
+    pub async fn ask(self, address: String, question: &Question) -> Answer {
         let asking = async {
             match &self {
                 Source::ClientPort(client) => {
@@ -47,7 +47,7 @@ impl Source {
             (Err(_), Source::ClientPort(client)) => server_id_of(client),
             (Err(_), Source::AdminPort(..)) => None,
         };
-        (id, report)
+        Answer { id, address, report }
     }
 }
 

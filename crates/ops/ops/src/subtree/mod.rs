@@ -19,5 +19,5 @@ pub use export::Export;
 pub use glob::matches_glob;
 pub use import::{Import, Imported};
 pub use json::{data_json, parse_data, stat_json};
-pub use record::{Kind, Record};
+pub use record::{InvalidRecord, Kind, Record};
 pub use walk::{Content, Visited, Walk};

@@ -35,6 +35,15 @@ pub enum Kind {
     Ttl(u64),
 }
 
+/// Why a record cannot be imported.
+#[derive(Debug, thiserror::Error)]
+pub enum InvalidRecord {
+    #[error("{relative:?}: invalid path; expected \"\" or one such as /a/b")]
+    Path { relative: String },
+    #[error("{path}: invalid ACL; expected scheme:id:perms")]
+    Acl { path: String },
+}
+
 impl Kind {
     /// From the owner in a stat. Servers show clients those of ephemerals only.
     pub fn of(owner: i64) -> Self {
@@ -117,22 +126,17 @@ impl Record {
         if path.is_empty() { "/".to_owned() } else { path }
     }
 
-    /// Why it cannot be imported at `root`.
-    pub fn check(&self, root: &str) -> Result<(), String> {
-        // Otherwise it would name a sibling of the root.
+    /// Checks that this record can be imported at `root`.
+    pub fn check(&self, root: &str) -> Result<(), InvalidRecord> {
+        // A path without the leading slash would name a sibling of the root.
         let is_below = self.path.is_empty() || self.path.starts_with('/');
         if !is_below || client::path::check(&self.path_below(root)).is_err() {
-            return Err(format!(
-                "{:?}: invalid path; expected \"\" or one such as /a/b",
-                self.path
-            ));
+            return Err(InvalidRecord::Path { relative: self.path.clone() });
         }
-        match self.acl_list().filter(|_| !self.acl.is_empty()) {
-            None => {
-                Err(format!("{}: invalid ACL; expected scheme:id:perms", self.path_below(root)))
-            }
-            Some(_) => Ok(()),
+        if self.acl.is_empty() || self.acl_list().is_none() {
+            return Err(InvalidRecord::Acl { path: self.path_below(root) });
         }
+        Ok(())
     }
 
     /// The ACL for a server; `None` when an entry is invalid.

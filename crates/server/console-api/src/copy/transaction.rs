@@ -56,8 +56,10 @@ impl<'a> Part<'a> {
     pub fn ops(&self) -> Vec<Op<'_>> {
         match self {
             Part::Create(Node { target, data, acl, .. }) => {
-                let node = NewNode::from(CreateMode::Persistent).acl(acl.clone());
-                let node = data.as_deref().into_iter().fold(node, NewNode::data);
+                let mut node = NewNode::from(CreateMode::Persistent).acl(acl.clone());
+                if let Some(data) = data.as_deref() {
+                    node = node.data(data);
+                }
                 vec![Op::Create { path: target, node }]
             }
             Part::Advance(path) => sequence::step(path).into(),

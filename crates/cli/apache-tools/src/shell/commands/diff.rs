@@ -23,15 +23,21 @@ pub(super) async fn diff(cx: &Context<'_>, args: &Arguments) -> Outcome {
         let file = File::open(other).map_err(|error| Failure::new(format!("{other}: {error}")))?;
         return compare(cx, here, Side::File(Records::read(file, other.to_owned()), None)).await;
     }
-    let (servers, path) = other.split_at(other.find('/').unwrap_or(other.len()));
+    let (servers, path) = client::split_chroot(other);
     if !servers.contains(':') {
         let text =
             format!("no such file: {other}; to compare with a server, write host:port[/path]");
         return Err(Failure::new(text));
     }
     let path = if path.is_empty() { root } else { path };
-    let options = cx.tls.cloned().into_iter().fold(Options::new(), Options::tls);
-    let options = cx.login.cloned().into_iter().fold(options, Options::login);
+    let mut options = Options::new();
+    if let Some(tls) = cx.tls.cloned() {
+        options = options.tls(tls);
+    }
+    if let Some(login) = cx.login.cloned() {
+        options = options.login(login);
+    }
+
     let connected = options.connect(servers).await;
     let client: Client = connected.map_err(|error| Failure::new(error.to_string()))?;
     let there = Side::Server(Walk::contents(&client, client.reading(), path), path);

@@ -100,7 +100,7 @@ pub(super) async fn import(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let pushed: Outcome = async {
         let mut progress = Progress::on_terminal("nodes imported");
         while let Some(record) = records.next().await? {
-            record.check(root).map_err(Failure::new)?;
+            record.check(root)?;
             import.push(record).await?;
             progress.add(1);
         }
@@ -127,7 +127,7 @@ fn file_name(args: &Arguments) -> Option<&String> {
 
 async fn check(mut records: Records, root: &str) -> Outcome {
     while let Some(record) = records.next().await? {
-        record.check(root).map_err(Failure::new)?;
+        record.check(root)?;
     }
     Ok(())
 }
@@ -137,7 +137,7 @@ async fn predict(cx: &Context<'_>, mut records: Records, root: &str, overwrites:
     let mut counts = Imported::default();
     let mut batch = Vec::new();
     while let Some(record) = records.next().await? {
-        record.check(root).map_err(Failure::new)?;
+        record.check(root)?;
         batch.push(Record { data: None, ..record });
         if batch.len() == BATCH {
             counts.predict(cx.client, root, overwrites, batch.drain(..)).await?;

@@ -38,7 +38,11 @@ impl Create {
     }
 
     pub fn node(&self) -> NewNode<'_> {
-        self.data.iter().fold(self.node.clone().acl(self.acl.clone()), |node, data| node.data(data))
+        let node = self.node.clone().acl(self.acl.clone());
+        match &self.data {
+            Some(data) => node.data(data),
+            None => node,
+        }
     }
 }
 
@@ -108,7 +112,7 @@ pub(super) async fn set_data(cx: &Context<'_>, args: &Arguments) -> Result<Vec<u
     if let Some(file) = args.value("file") {
         let checked =
             command_line::check_piped_value(cx.client, &args.words[1], file.as_ref(), &data);
-        checked.await.map_err(Failure::new)?;
+        checked.await.map_err(|failure| Failure::new(failure.message))?;
     }
     if !args.has("b") {
         return Ok(data);
