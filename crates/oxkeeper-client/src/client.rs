@@ -1,3 +1,5 @@
+//! The handle through which a program uses a session.
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};

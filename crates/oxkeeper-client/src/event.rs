@@ -1,3 +1,5 @@
+//! The states of a client, and the events that watchers receive.
+
 use proto::{EventKind, Zxid};
 
 /// The state of a client's connection and session.

@@ -7,7 +7,7 @@ use crate::machine::{Call, Input, OnReply, Reply};
 use crate::{Client, Error};
 
 impl Client {
-    /// The same session, through a handle whose reads see every write that was acknowledged to
+    /// A handle to this session whose reads see every write that was acknowledged to
     /// anybody before the call: `client.linearizable().get("/a")`.
     ///
     /// It works with every server and needs no setting. Each read is sent together with a read

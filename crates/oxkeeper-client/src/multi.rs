@@ -1,3 +1,5 @@
+//! Several writes, or several reads, in one request.
+
 use proto::jute::Reader;
 use proto::{Data, ErrorCode, MultiHeader, MultiRequest, OpCode, Request, Stat, SubRequest};
 

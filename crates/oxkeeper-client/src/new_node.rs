@@ -1,3 +1,5 @@
+//! Describes a node that is to be created.
+
 use std::time::Duration;
 
 use proto::{AclList, CreateMode, CreateRequest, OpCode, TTL_MAX_MS};

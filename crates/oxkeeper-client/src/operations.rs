@@ -1,3 +1,5 @@
+//! The requests that read, write and watch nodes.
+
 use std::borrow::Cow;
 
 use proto::jute::Reader;

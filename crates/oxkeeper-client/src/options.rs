@@ -1,3 +1,5 @@
+//! Configures and opens a client.
+
 use std::time::Duration;
 
 use proto::ErrorCode;

@@ -1,3 +1,5 @@
+//! A request that was made, and whose reply can be awaited.
+
 use std::fmt;
 use std::pin::Pin;
 use std::task::{Context, Poll};

@@ -1,3 +1,5 @@
+//! The receiving end of watches.
+
 use tokio::sync::mpsc::{UnboundedReceiver, WeakUnboundedSender};
 
 use crate::Event;

@@ -1,3 +1,5 @@
+//! The barrier recipe.
+
 use oxkeeper_client::{Client, CreateMode, ErrorCode};
 
 use crate::error::Tolerate;

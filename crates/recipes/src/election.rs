@@ -1,3 +1,5 @@
+//! The leader election recipe.
+
 use oxkeeper_client::Client;
 
 use crate::lock::{LockConfig, first_contender};

@@ -1,3 +1,5 @@
+//! The error of every recipe.
+
 use oxkeeper_client::ErrorCode;
 
 use crate::Loss;

@@ -1,3 +1,5 @@
+//! The group membership recipe.
+
 use std::collections::BTreeMap;
 
 use crate::cache::child_data;

@@ -1,3 +1,5 @@
+//! An ephemeral node that is created again when it is lost.
+
 use std::convert::Infallible;
 
 use oxkeeper_client::{Client, CreateMode, ErrorCode, NewNode, Op, SessionId};

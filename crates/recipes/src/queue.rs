@@ -1,3 +1,5 @@
+//! The queue recipe.
+
 use oxkeeper_client::{Client, CreateMode, ErrorCode, NewNode, Op};
 
 use crate::error::Tolerate;

@@ -1,3 +1,5 @@
+//! Where a recipe gets its session, and a new one after an expiry.
+
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 

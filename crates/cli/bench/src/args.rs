@@ -1,3 +1,5 @@
+//! The options of `oxkeeper bench`.
+
 use std::net::SocketAddr;
 use std::net::ToSocketAddrs;
 use std::path::PathBuf;

@@ -1,3 +1,5 @@
+//! The non-blocking connection of one benchmark session.
+
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 

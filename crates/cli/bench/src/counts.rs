@@ -1,3 +1,5 @@
+//! The counters of a benchmark run.
+
 use std::collections::BTreeMap;
 
 use crate::workloads::Fault;

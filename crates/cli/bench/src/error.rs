@@ -1,3 +1,5 @@
+//! The errors of the load generator.
+
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;

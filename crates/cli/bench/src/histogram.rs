@@ -1,3 +1,5 @@
+//! The histogram from which latency percentiles are read.
+
 /// Sub-buckets per power of two: values are kept to 1 part in 64.
 const SUB_BITS: u32 = 6;
 const SUB: u64 = 1 << SUB_BITS;

@@ -18,7 +18,7 @@ use crate::output::Output;
 use crate::tls_probe::speaks_tls;
 
 const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
-/// For a question that needs no session.
+/// How long to wait for an answer that needs no session, such as that to a four-letter word.
 pub(crate) const ASK_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Clone)]
@@ -45,7 +45,7 @@ pub enum AskError {
 }
 
 impl ClientPort {
-    /// The same login for other servers.
+    /// This login and these TLS settings, at the client ports in `servers`.
     #[must_use]
     pub fn at(&self, servers: &str) -> Self {
         ClientPort { servers: servers.to_owned(), ..self.clone() }

@@ -38,7 +38,7 @@ impl ClientSettings {
         config.map_err(|error| Failure::invalid(format!("Cannot set up TLS: {error}")))
     }
 
-    /// The files of the options replace Java's stores.
+    /// Java's TLS settings, in which the files of `options` replace the stores.
     pub(crate) fn tls_settings(
         &self,
         options: &addressing::Settings,
@@ -159,8 +159,8 @@ fn service(settings: &SystemProperties) -> String {
     }
 }
 
-/// For four-letter words: the keys of the environment's settings and of `-D` words. As in Java, the
-/// host name is not verified.
+/// The TLS configuration for four-letter words, from the environment and `-D` words. As in Java,
+/// the host name is not verified.
 ///
 /// # Errors
 /// When a store is not there or cannot be used.

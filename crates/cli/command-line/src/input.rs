@@ -47,7 +47,7 @@ pub async fn check_piped_value(
     )))
 }
 
-/// `-` is standard input.
+/// Reads a node's value from `file`, or from standard input if that is `-`.
 pub fn read_value(file: &Path) -> io::Result<Vec<u8>> {
     let input: Box<dyn Read> =
         if file.as_os_str() == "-" { Box::new(io::stdin()) } else { Box::new(File::open(file)?) };

@@ -11,7 +11,7 @@ pub struct Output {
     /// The name of the command.
     pub name: &'static str,
     pub is_json: bool,
-    /// Print no diagnostics and no progress, as inside a server.
+    /// Print no diagnostics and no progress.
     pub is_quiet: bool,
 }
 
@@ -47,7 +47,7 @@ impl Output {
     }
 }
 
-/// Writes and flushes.
+/// Writes to standard output and flushes. A closed pipe is a silent failure with exit code 0.
 pub fn write_stdout(lines: impl AsRef<[u8]>) -> Result<(), Failure> {
     let mut stdout = io::stdout().lock();
     let written = stdout.write_all(lines.as_ref()).and_then(|()| stdout.flush());

@@ -7,7 +7,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use crate::output::Output;
 
-/// Shorter work shows nothing.
+/// Work that ends within this time shows no progress.
 const DELAY: Duration = Duration::from_millis(500);
 const LINE_INTERVAL: Duration = Duration::from_secs(5);
 /// The clock is read once for this many units.
@@ -24,13 +24,13 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// `what` follows the count: "nodes read".
+    /// Starts counting. `what` is shown after the count, as in "12 nodes read".
     pub fn new(output: Output, what: &'static str, total: Option<u64>) -> Self {
         let next_report = Instant::now() + DELAY;
         Progress { output, what, total, done: 0, next_check: 0, next_report, bar: None }
     }
 
-    /// Shows nothing unless standard error is a terminal.
+    /// Starts a count that is shown only if standard error is a terminal.
     pub fn on_terminal(what: &'static str) -> Self {
         let output = Output { name: "", is_json: false, is_quiet: !io::stderr().is_terminal() };
         Progress::new(output, what, None)

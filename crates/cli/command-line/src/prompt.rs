@@ -4,7 +4,8 @@ use std::io::{self, IsTerminal, Write};
 
 use ops::{Failure, escape_controls};
 
-/// The answer in lower case, which is empty if it cannot be read; `None` without a terminal.
+/// Asks at the terminal; `None` without one. The answer is in lower case, and empty if it cannot be
+/// read.
 pub fn ask(question: &str) -> Option<String> {
     if !io::stdin().is_terminal() {
         return None;
@@ -24,7 +25,7 @@ pub fn agrees(question: &str) -> Option<bool> {
 /// the answer is no, and the failure names `--yes`.
 pub async fn confirm(plan: &str) -> Result<(), Failure> {
     let question = format!("{}.\nProceed? [y/N]", escape_controls(plan));
-    // The session lives on meanwhile.
+    // Another thread waits for the answer, so that the session's heartbeats go on.
     match tokio::task::spawn_blocking(move || agrees(&question)).await {
         Ok(Some(true)) => Ok(()),
         Ok(None) => Err(Failure::new(format!(

@@ -16,7 +16,7 @@ pub fn duration(text: &str) -> Result<Duration, String> {
     parsed.ok_or_else(|| "expected a duration such as 500ms, 10s or 2m".to_owned())
 }
 
-/// For lifetimes, where a bare number is rarely meant as seconds. Only 0 needs no unit.
+/// Parses a lifetime, where a bare number is rarely meant as seconds. Only 0 needs no unit.
 pub fn duration_with_unit(text: &str) -> Result<Duration, String> {
     let has_unit = text.trim().parse::<f64>().ok().is_none_or(|number| number == 0.0);
     let parsed = duration(text).ok().filter(|_| has_unit);

@@ -18,7 +18,7 @@ pub(crate) async fn run(
     output: Output,
     acquire: impl Future<Output = Result<Guard, Failure>>,
 ) -> Outcome {
-    // Its start overlaps with the connection setup.
+    // The supervisor is started first, so that its start overlaps with the connection setup.
     let supervisor = Supervisor::start(command)?;
     let mut signals = Signals::register()?;
     let acquired = tokio::select! {

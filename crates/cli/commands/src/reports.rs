@@ -23,14 +23,15 @@ const PORT_UNKNOWN: &str = "its client port is not in the server list; name it i
 
 /// The servers that the user has named, and the others that they know of.
 pub(crate) struct Ensemble {
-    /// Finds the admin ports.
+    /// Finds the admin port of a server that gives no session; `None` if only client ports are
+    /// used.
     target: Option<Target>,
     port: ClientPort,
     output: Output,
     admin: Option<AdminClient>,
-    /// Client ports; none with `admin`.
+    /// The client ports that the user has named; empty if `admin` is set.
     named: Vec<String>,
-    /// By address. A session is kept for the next round.
+    /// The sessions by address, which are kept for the next round.
     connections: BTreeMap<String, Connection>,
 }
 
@@ -60,7 +61,7 @@ impl Ensemble {
         })
     }
 
-    /// Uses client ports only.
+    /// An ensemble that is asked at its client ports only.
     pub fn at(port: ClientPort, output: Output) -> Result<Self, Failure> {
         let named = parse_servers(&port.servers)?.iter().map(Server::to_string).collect();
         let mut ensemble = Ensemble {

@@ -1,3 +1,5 @@
+//! The tenants that can have limits: paths, identities and addresses.
+
 use std::fmt;
 use std::net::IpAddr;
 

@@ -1,3 +1,5 @@
+//! Why a backup, a restore or an undelete fails.
+
 use std::fmt::Display;
 use std::io;
 use std::path::Path;

@@ -1,3 +1,5 @@
+//! The support bundle: what somebody else needs for a diagnosis, without secrets.
+
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs::{self, File};

@@ -1,3 +1,5 @@
+//! What a check reports: the problem, its severity and the next step.
+
 use std::fmt::Display;
 
 use serde::Serialize;

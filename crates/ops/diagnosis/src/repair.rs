@@ -1,3 +1,5 @@
+//! The changes that `doctor --fix` makes.
+
 use std::fmt;
 use std::fs::{self, OpenOptions};
 use std::io::{self, ErrorKind};

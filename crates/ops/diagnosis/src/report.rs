@@ -1,3 +1,5 @@
+//! The findings of one diagnosis, and its exit code.
+
 use std::fmt;
 
 use serde::Serialize;

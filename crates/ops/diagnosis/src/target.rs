@@ -1,3 +1,5 @@
+//! What the user has asked the doctor to examine.
+
 use std::io;
 use std::path::{Path, PathBuf};
 

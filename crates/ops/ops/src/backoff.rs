@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Doubles from `min` to `max`.
+/// A pause that doubles with each attempt, from `min` to `max`.
 pub struct Backoff {
     min: Duration,
     max: Duration,

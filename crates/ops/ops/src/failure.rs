@@ -1,3 +1,5 @@
+//! The error that operations return, with its exit code and its JSON form.
+
 use std::io;
 use std::path::Path;
 
@@ -6,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::admin_port;
 
-/// From 124 on, these are the codes of `timeout(1)`.
+/// The exit codes of commands. From 124 on, they are those of `timeout(1)`.
 pub mod exit_code {
     pub const FAILURE: u8 = 1;
     /// The command line is invalid.
@@ -109,7 +111,7 @@ impl Failure {
         Failure { kind: Some(kind), ..self }
     }
 
-    /// The nested object is the form of earlier releases.
+    /// The failure as `--json` prints it. Scripts for earlier releases read the nested `error`.
     pub fn to_json(&self) -> Value {
         let name = self.kind.as_ref().map(FailureKind::name).or(self.code.map(code_name));
         let name = name.unwrap_or(match self.exit_code {

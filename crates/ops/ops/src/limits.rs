@@ -95,7 +95,8 @@ async fn protect(client: &Client) -> Result<(), Error> {
     }
 }
 
-/// Nobody may write. Oxkeeper lets administrators pass, and Java servers know no other protection.
+/// An ACL that lets nobody write. Oxkeeper lets administrators pass, and Java servers know no other
+/// protection.
 fn node_acl() -> AclList {
     vec![Acl { perms: perms::READ, id: Id::new("world", "anyone") }].into()
 }

@@ -1,3 +1,5 @@
+//! The writes of ClickHouse's dialect.
+
 use proto::clickhouse::Operation;
 use proto::{CreateRequest, OpCode, Request, Stat, SubRequest};
 

@@ -1,3 +1,5 @@
+//! The reads of ClickHouse's dialect.
+
 use std::borrow::Cow;
 
 use proto::clickhouse::{ListFilter, ListRequest, Operation};

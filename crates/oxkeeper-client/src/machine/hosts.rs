@@ -1,3 +1,5 @@
+//! The order in which servers are tried, and the pauses between attempts.
+
 use std::time::Duration;
 
 use crate::Server;

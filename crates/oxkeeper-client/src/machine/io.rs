@@ -1,3 +1,5 @@
+//! The inputs and outputs of the client's state machine.
+
 use proto::{AddWatchMode, OpCode, WatcherKind};
 
 use crate::security::SaslClient;

@@ -1,3 +1,5 @@
+//! The state of a session and of its connection.
+
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 

@@ -1,3 +1,5 @@
+//! Derives a client's timeouts from its session timeout.
+
 use std::time::Duration;
 
 /// The longest interval between heartbeats.

@@ -1,3 +1,5 @@
+//! Remembers which watcher waits for which path.
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 

@@ -1,3 +1,5 @@
+//! Parses the commands of Apache's `ControllerService`.
+
 use std::time::Duration;
 
 use proto::SessionId;

@@ -1,3 +1,5 @@
+//! The faults that commands set and the proxy applies.
+
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 

@@ -1,3 +1,5 @@
+//! The HTTP port on which the controller takes commands.
+
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;

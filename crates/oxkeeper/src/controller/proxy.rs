@@ -1,3 +1,5 @@
+//! Forwards clients to the server, and delays, fails or drops their requests.
+
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};

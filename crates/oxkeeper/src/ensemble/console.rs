@@ -1,3 +1,5 @@
+//! Draws the status table of the local ensemble.
+
 use super::member::{Member, Status};
 
 /// The status table. On a terminal it is redrawn in place; otherwise it is printed whenever

@@ -1,3 +1,5 @@
+//! Starts, stops and queries one server process of the local ensemble.
+
 use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};

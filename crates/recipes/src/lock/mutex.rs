@@ -1,3 +1,5 @@
+//! The exclusive lock and the read-write lock.
+
 use std::time::Duration;
 
 use oxkeeper_client::Client;

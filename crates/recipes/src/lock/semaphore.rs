@@ -1,3 +1,5 @@
+//! The semaphore recipe.
+
 use std::num::NonZeroUsize;
 use std::time::Duration;
 

@@ -110,7 +110,7 @@ pub(crate) fn request_bytes(path_len: usize) -> usize {
     PENDING_BYTES + PATH_COPIES * path_len
 }
 
-/// The same for a request for each of these children.
+/// What one small request for each of these children takes while they are in flight.
 pub(crate) fn requests_bytes(parent: &str, names: &[String]) -> usize {
     names.iter().map(|name| request_bytes(parent.len() + 1 + name.len())).sum()
 }

@@ -1,3 +1,5 @@
+//! Prints the shell's results, events and errors.
+
 use std::fmt::Display;
 use std::io::{self, ErrorKind, Write};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};

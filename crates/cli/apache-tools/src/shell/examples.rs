@@ -1,3 +1,5 @@
+//! The examples in the shell's help.
+
 /// A line that shows how a command is used.
 pub(crate) fn example(name: &str) -> &'static str {
     match name {

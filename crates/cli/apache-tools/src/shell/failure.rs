@@ -1,3 +1,5 @@
+//! The shell's errors, with the texts and exit codes of the Java shell.
+
 use client::{Error, ErrorCode};
 use ops::subtree::InvalidRecord;
 

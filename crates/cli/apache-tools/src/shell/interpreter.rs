@@ -1,3 +1,5 @@
+//! Runs the shell's lines in a session.
+
 use std::io::IsTerminal;
 use std::pin::pin;
 use std::time::Duration;

@@ -1,3 +1,5 @@
+//! Parses the options with which the shell is started.
+
 use std::time::Duration;
 
 use command_line::TargetArgs;

@@ -1,3 +1,5 @@
+//! Splits a typed line into words.
+
 /// Splits a line into words as the Java shell does, odd cases included: a word that starts with a
 /// quote runs to the next one of its kind, quotes inside a word are letters, and a quote without
 /// a partner falls away or sticks to the blank before it.

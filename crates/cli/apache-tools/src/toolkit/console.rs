@@ -1,3 +1,5 @@
+//! Input and output of the offline tools.
+
 use std::fmt::{self, Arguments, Display};
 use std::io::{self, BufRead, BufWriter, ErrorKind, Write};
 

@@ -1,3 +1,5 @@
+//! The system properties that the offline tools read.
+
 use config::{Config, SystemProperties};
 use proto::jute::Limits;
 

@@ -59,13 +59,14 @@ impl TargetArgs {
         })
     }
 
-    /// Options come first, then `--context`, the variables, and the current context.
+    /// The target that the user means. Options come first, then `--context`, the variables, and the
+    /// current context.
     pub fn resolve(&self) -> Result<Target, Failure> {
         self.resolve_with(Settings::from_variables()?, self.settings.has_address())
     }
 
-    /// For a command whose arguments name its ensemble, by an address or a `zoo.cfg`. The current
-    /// context and the addresses in the variables may be of another one, and are not used.
+    /// The target of a command whose arguments name its ensemble, by an address or a `zoo.cfg`. The
+    /// current context and the addresses in the variables may be of another one, and are not used.
     pub fn resolve_beside_arguments(&self) -> Result<Target, Failure> {
         let variables =
             Settings { servers: Vec::new(), admin: None, ..Settings::from_variables()? };
@@ -76,7 +77,7 @@ impl TargetArgs {
         if self.settings.servers.len() > 1 {
             return Err(Failure::invalid("--servers is given twice; separate servers by commas"));
         }
-        // As from a script's variable that is not set.
+        // An empty address comes from a script's unset variable, and must not mean the default.
         let Settings { servers, admin, .. } = &self.settings;
         if servers.iter().chain(admin).any(|address| address.trim().is_empty()) {
             return Err(Failure::invalid("'' names no server; give host:port[,host:port...]"));

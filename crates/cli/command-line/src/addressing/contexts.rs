@@ -24,7 +24,7 @@ pub struct Contexts {
 }
 
 impl Contexts {
-    /// Without a file there are none.
+    /// Reads the user's contexts. Without a file there are none.
     pub fn load() -> Result<Self, Failure> {
         let none = Contexts { version: VERSION, current: None, contexts: BTreeMap::new() };
         let Some(path) = config_dir().map(|dir| dir.join(FILE)) else { return Ok(none) };
@@ -88,7 +88,7 @@ impl Contexts {
     }
 
     fn write(&self, path: &Path) -> io::Result<()> {
-        // A link to the file stays one.
+        // Writing to the real path keeps a symbolic link to the file intact.
         let path = match fs::canonicalize(path) {
             Err(error) if error.kind() == ErrorKind::NotFound => path.to_owned(),
             real => real?,

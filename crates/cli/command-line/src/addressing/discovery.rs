@@ -18,7 +18,8 @@ use crate::tls_probe::speaks_tls;
 const PORTS_MAX_BYTES: usize = 4096;
 
 impl Target {
-    /// A URL without a scheme means HTTPS if there are TLS files and the port speaks TLS.
+    /// Parses the named admin ports. A URL without a scheme means HTTPS if there are TLS files and
+    /// the port speaks TLS.
     pub(super) async fn admin_urls(&self, admin: &Address) -> Result<Vec<Url>, Failure> {
         let parse = async |text: &str| {
             let url = parse_url(text)?;
@@ -52,7 +53,8 @@ impl Target {
         Err(Failure::new(text).with_kind(FailureKind::Unreachable))
     }
 
-    /// The error completes a sentence that begins with the server.
+    /// Finds the admin port of one server. The error completes a sentence that begins with the
+    /// server.
     async fn admin_of(&self, port: &ClientPort, server: &Server) -> Result<Url, String> {
         // The TLS files may be meant for the admin port alone, which must then use them.
         let is_plain = port.tls.is_some()
@@ -143,7 +145,8 @@ impl Target {
         url.scheme() == "https" && ports.is_none_or(is_plain)
     }
 
-    /// `--admin` must not be overruled by a variable or a context of another ensemble.
+    /// Refuses client ports that do not belong to the server of `--admin`: a variable or a context
+    /// of another ensemble must not overrule that option.
     pub(super) async fn check_same_server(&self, port: &ClientPort) -> Result<(), Failure> {
         let (_, ports) = self.first_admin().await?;
         let process = ports.map(|ports| ports.process);
@@ -182,7 +185,7 @@ impl Target {
         Err(last)
     }
 
-    /// `None` if the server has no such route.
+    /// Asks an admin port for its server's ports and process; `None` if it has no such route.
     async fn ports_at(&self, url: &Url) -> Result<Option<Ports>, Error> {
         let client = self.anonymous().open(vec![url.clone()])?;
         let request = client.request(Method::GET, url, Ports::ROUTE).timeout(ASK_TIMEOUT);

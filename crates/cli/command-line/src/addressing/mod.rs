@@ -61,10 +61,11 @@ pub struct Target {
     admin: Option<Address>,
     /// `OXKEEPER_ADMIN` beside `--servers`, which may be of another ensemble.
     overridden_admin: Option<Address>,
-    /// Its addresses are not used.
+    /// Login and TLS options. The addresses in it are ignored; see `servers` and `admin`.
     settings: Settings,
     logins: Vec<String>,
-    /// Shared by the clones: the client configuration may be a pipe.
+    /// The settings of Java's client. Clones share them, because their file may be a pipe, which
+    /// can be read only once.
     java: Arc<OnceLock<Result<ClientSettings, Failure>>>,
     pub session_timeout: Option<Duration>,
 }
@@ -122,8 +123,8 @@ impl Target {
             || self.admin.as_ref().is_some_and(|admin| admin.source == Source::Option)
     }
 
-    /// For the commands that read a server's history. Their admin port has always ranked above
-    /// `OXKEEPER_SERVERS`, whose chroot then does not apply.
+    /// This target for a command that reads a server's history. There a named admin port ranks
+    /// above `OXKEEPER_SERVERS`, whose chroot then does not apply.
     #[must_use]
     pub fn for_history(mut self) -> Self {
         if self.admin.is_some() {
@@ -141,7 +142,8 @@ impl Target {
         Some(Target { admin: Some(admin), overridden_admin: None, ..self.clone() })
     }
 
-    /// For a command that reports on the servers: `OXKEEPER_ADMIN` may be of another ensemble.
+    /// This target for a command that reports on the named servers. It ignores `OXKEEPER_ADMIN`,
+    /// which may be of another ensemble.
     #[must_use]
     pub fn for_servers(mut self) -> Self {
         if self.servers.is_some() {
@@ -150,7 +152,7 @@ impl Target {
         self
     }
 
-    /// The same login for other client ports.
+    /// A target with this one's login, at the client ports in `servers`.
     #[must_use]
     pub fn at(&self, servers: &str) -> Self {
         let servers = Some(Address { text: servers.to_owned(), source: Source::Option });
@@ -162,7 +164,7 @@ impl Target {
         self.servers.is_some()
     }
 
-    /// Empty, or a path.
+    /// The chroot of the connect string: empty, or a path.
     pub fn chroot(&self) -> &str {
         self.servers.as_ref().map_or("", |servers| chroot_of(&servers.text))
     }
@@ -198,7 +200,7 @@ impl Target {
         Ok(port)
     }
 
-    /// The same for a known address. `--tls` and Java's setting override `uses_tls`.
+    /// How to reach the client ports in `servers`. `--tls` and Java's setting override `uses_tls`.
     pub fn client_port_at(&self, servers: &str, uses_tls: bool) -> Result<ClientPort, Failure> {
         let java = self.java_settings()?;
         let uses_tls = self.settings.tls.unwrap_or(uses_tls || java.is_secure());
@@ -237,7 +239,7 @@ impl Target {
         self.settings.tls.unwrap_or(self.has_tls_files())
     }
 
-    /// The same, with TLS on the client port unless the user has ruled that out.
+    /// This target with TLS on the client port, unless the user has ruled that out.
     #[must_use]
     pub fn with_tls(mut self) -> Self {
         self.settings.tls.get_or_insert(true);
@@ -262,7 +264,7 @@ impl Target {
         Ok(Options { auth, ..self.anonymous() }.open(urls)?)
     }
 
-    /// For a command that has found its admin port, and needs the client port too.
+    /// How to reach the client port, for a command that has already chosen the admin port `admin`.
     pub async fn client_port_beside(
         &self,
         admin: &Url,

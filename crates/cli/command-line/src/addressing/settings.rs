@@ -65,7 +65,7 @@ impl fmt::Debug for Settings {
     }
 }
 
-/// An empty variable counts as unset.
+/// Reads an environment variable. An empty one counts as unset.
 pub(super) fn variable(name: &str) -> Result<Option<String>, Failure> {
     match env::var(name) {
         Err(env::VarError::NotUnicode(_)) => Err(Failure::invalid(format!("{name} is not UTF-8"))),
@@ -118,7 +118,7 @@ impl Settings {
         user.or(self.password_file.as_ref().map(|_| credentials))
     }
 
-    /// Whether these are usable by themselves, as those of a context must be.
+    /// Checks that these settings are usable by themselves, as those of a context must be.
     pub fn check(&self) -> Result<(), Failure> {
         if !self.has_address() || self.servers.len() > 1 {
             return Err(Failure::invalid("a context needs one --servers or --admin, or both"));
@@ -133,8 +133,8 @@ impl Settings {
         Target::new(&[layer], None)?.full_path("/").map(drop)
     }
 
-    /// Takes the TLS files that it lacks from its folder. A server may ask for no certificate, so
-    /// `ca.crt` is enough.
+    /// These settings, with the missing TLS files taken from `tls_dir`. A server may ask for no
+    /// certificate, so `ca.crt` is enough.
     pub(super) fn with_files_of_tls_dir(&self) -> Result<Settings, Failure> {
         let mut settings = self.clone();
         let Some(dir) = &self.tls_dir else { return Ok(settings) };
@@ -155,7 +155,7 @@ impl Settings {
         Ok(settings)
     }
 
-    /// Takes the login and the TLS options that it lacks from `other`, but no address.
+    /// Fills in the missing login and TLS options from `other`, but no address.
     pub(super) fn complete(&mut self, other: &Settings) {
         // A password belongs to its user, and a key to its certificate.
         let lacks_password = self.auth.iter().any(|auth| user_without_password(auth));

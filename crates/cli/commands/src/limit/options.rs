@@ -1,3 +1,5 @@
+//! The options of `oxkeeper limit` that name a tenant and its limits.
+
 use admin_types::Tenant;
 use admin_types::limits::{Limits, Resource};
 use command_line::Failure;

@@ -1,4 +1,4 @@
-//! What the operator has to do by hand.
+//! The steps of a change of members that are left to the operator.
 
 use admin_types::members::List;
 use command_line::{Failure, Output, escape_controls};

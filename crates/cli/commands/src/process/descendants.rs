@@ -60,12 +60,13 @@ pub(super) fn kill_children(except: &[Pid]) -> bool {
     has_found
 }
 
-/// The ids in the `/proc` of another pid namespace would name other processes.
+/// Whether `/proc` is of this pid namespace. The ids in another one would name other processes.
 fn is_proc_ours() -> bool {
     fs::read_link("/proc/self").is_ok_and(|link| link.as_os_str() == getpid().to_string().as_str())
 }
 
-/// The id of a group that has become empty may name another one by now. An empty list says nothing.
+/// Whether `group` may still be the command's: the id of a group that has become empty can be
+/// reused. An empty `found` says nothing.
 pub(super) fn may_have_group(found: &[Process], group: Pid) -> bool {
     found.is_empty() || found.iter().any(|process| process.group == group)
 }

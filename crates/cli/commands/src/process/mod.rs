@@ -74,7 +74,7 @@ pub(crate) enum Background {
 /// What a supervised command has done. Windows reports only its exit.
 #[cfg_attr(windows, expect(dead_code))]
 pub(crate) enum Progress {
-    /// It has exited, and its descendants have not.
+    /// The command has exited, and its descendants have not.
     CommandEnded,
     Exited(Exit),
 }
@@ -82,7 +82,7 @@ pub(crate) enum Progress {
 /// How a supervised command ended.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Exit {
-    /// As a shell reports it.
+    /// The exit code, as a shell reports it.
     pub code: u8,
     /// Whether it was told to stop, on request or because its lease ran out.
     pub was_stopped: bool,
@@ -106,7 +106,7 @@ impl Exit {
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Processes {
     count: usize,
-    /// The first few.
+    /// The ids of the first few processes.
     ids: Vec<i32>,
 }
 

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Exit, Policy, Processes};
 
-/// To the supervisor.
+/// A message to the supervisor.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Request {
     /// Start the command, under a lock if `lease` is set.
@@ -29,7 +29,7 @@ pub(super) enum Request {
     Stop,
 }
 
-/// From the supervisor.
+/// A message from the supervisor.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Report {
     Spawned {
@@ -40,7 +40,7 @@ pub(super) enum Report {
     },
     /// The command has exited, and has left descendants.
     CommandEnded,
-    /// They are still running a moment later.
+    /// The command's descendants are still running a moment after its exit.
     Waiting(Processes),
     Exited(Exit),
 }

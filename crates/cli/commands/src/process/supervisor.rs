@@ -52,8 +52,9 @@ pub(super) fn run(program: &OsString, args: &[OsString]) -> io::Result<()> {
         let exit = Exit { was_stopped: true, ..Exit::default() };
         return protocol::send(&socket, &Report::Exited(exit));
     }
-    // Otherwise the command gets the terminal when it needs it, so that a calling script still gets
-    // Ctrl-C, and a pager later in a pipeline keeps working.
+    // Only a command that is the shell's whole job gets the terminal at once. Any other gets it
+    // when it needs it, so that a calling script still gets Ctrl-C, and a pager later in a pipeline
+    // keeps working.
     let is_whole_job = parent_group == getppid() && io::stdout().is_terminal();
     if let Some(group) = group.filter(|_| is_whole_job && io::stderr().is_terminal()) {
         move_terminal(|current| current == parent_group, group);
@@ -99,7 +100,8 @@ pub(super) fn run(program: &OsString, args: &[OsString]) -> io::Result<()> {
     protocol::send(&socket, &Report::Exited(exit))
 }
 
-/// Where SIGCHLD is ignored, as the caller may have left it, the system discards them.
+/// Installs a handler for SIGCHLD. If the caller has left it ignored, the system discards the exit
+/// statuses of children.
 fn keep_exit_statuses() -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     runtime.block_on(async { signal(SignalKind::child()).map(drop) })
@@ -131,7 +133,7 @@ fn start_threads(socket: &UnixStream, command: Pid, sender: &Sender<Event>) -> i
 struct Job<'a> {
     socket: &'a UnixStream,
     command: Pid,
-    /// Where the command has started.
+    /// The process group in which the command has started.
     group: Pid,
     parent_group: Pid,
     policy: Policy,
@@ -148,10 +150,11 @@ struct Job<'a> {
     status: Option<WaitStatus>,
     /// The signal with which the user has asked for an ordinary stop.
     shutdown: Option<Signal>,
-    /// Whether that came after the command's success, while its descendants did the rest of the job.
+    /// Whether `shutdown` came after the command's success, while its descendants did the rest of
+    /// the job.
     is_cut_short: bool,
     was_stopped: bool,
-    /// Whether it is suspended until it gets the terminal.
+    /// Whether the command is suspended until it gets the terminal.
     wants_terminal: bool,
 }
 
@@ -334,7 +337,7 @@ impl Job<'_> {
         self.signal_all(Signal::SIGCONT);
     }
 
-    /// The command may have made a group of its own.
+    /// The command's process group, which may be one that it has made itself.
     fn command_group(&self) -> Pid {
         let own = self.status.is_none().then(|| getpgid(Some(self.command)).ok()).flatten();
         own.filter(|group| *group == self.command).unwrap_or(self.group)

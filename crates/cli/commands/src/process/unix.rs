@@ -107,7 +107,7 @@ impl Signals {
         self.streams.retain(|(signal, _)| !self.ignored.contains(signal.0));
     }
 
-    /// Cancel safe.
+    /// Waits for the next signal. Cancel safe.
     pub async fn next(&mut self) -> Signal {
         poll_fn(|context| {
             let mut streams = self.streams.iter_mut();
@@ -149,7 +149,7 @@ pub(crate) fn reap_orphans() {
     while let Ok(Some(_)) = rustix::process::wait(WaitOptions::NOHANG) {}
 }
 
-/// Asks without reaping any.
+/// Whether this process has no children. It reaps none.
 pub(super) fn has_no_children() -> bool {
     let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
     let found = rustix::process::waitid(WaitId::All, options);
@@ -257,7 +257,7 @@ pub(crate) struct Child {
 }
 
 impl Child {
-    /// Cancel safe.
+    /// Waits until the command or its last descendant exits. Cancel safe.
     pub async fn progress(&mut self) -> Result<Progress, Failure> {
         loop {
             let kill_at = self.kill_at.unwrap_or_else(Instant::now);
@@ -317,7 +317,7 @@ impl Child {
         let _ = protocol::send(&self.socket, request);
     }
 
-    /// Returns the processes that it has found.
+    /// Kills the command and its descendants, and returns the processes that were found.
     fn kill(&self) -> Processes {
         let mut found = descendants::list(&self.strangers);
         if let Some(group) = self.group.filter(|group| descendants::may_have_group(&found, *group))
@@ -365,7 +365,7 @@ pub(super) fn exit_code(status: ExitStatus) -> u8 {
     status.signal().map_or(status.code().unwrap_or(1) as u8, signal_exit_code)
 }
 
-/// The number of a user without a name, as in many containers.
+/// The name of the effective user, or its number if it has none, as in many containers.
 pub(crate) fn user_name() -> String {
     let id = nix::unistd::geteuid();
     nix::unistd::User::from_uid(id).ok().flatten().map_or_else(|| id.to_string(), |user| user.name)

@@ -39,7 +39,7 @@ impl Signal {
         true
     }
 
-    /// That of SIGINT.
+    /// The exit code that SIGINT gives on Unix.
     pub fn exit_code(self) -> u8 {
         exit_code::SIGNAL_BASE + 2
     }
@@ -60,7 +60,7 @@ impl Signals {
     /// No console event is inherited as ignored.
     pub fn discard_ignored(&mut self) {}
 
-    /// Cancel safe.
+    /// Waits for the next console event. Cancel safe.
     pub async fn next(&mut self) -> Signal {
         tokio::select! {
             _ = self.0.recv() => Signal,
@@ -102,7 +102,7 @@ pub(crate) struct Child {
 }
 
 impl Child {
-    /// Cancel safe.
+    /// Waits until the command exits. Cancel safe.
     pub async fn progress(&mut self) -> Result<Progress, Failure> {
         match (&mut self.status).await.map_err(io::Error::other).and_then(|status| status) {
             Ok(status) => Ok(Progress::Exited(Exit {

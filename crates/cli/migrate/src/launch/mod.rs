@@ -63,7 +63,7 @@ impl Launch {
         JavaCommand::parse(self.arguments.iter().skip(1), &self.directory)
     }
 
-    /// The same server, run by this program.
+    /// A launch that runs this server's configuration with Oxkeeper.
     pub fn for_oxkeeper(&self) -> io::Result<Launch> {
         let flags = self.arguments.iter().skip(1).take_while(|word| !is_main_class(word));
         let (files, flags): (Vec<_>, Vec<_>) =

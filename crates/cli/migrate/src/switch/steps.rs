@@ -23,7 +23,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 const RESTORE_TIMEOUT_MIN: Duration = Duration::from_secs(120);
 
 impl Switch<'_> {
-    /// Returns the state of the new server. A signal counts as a step that fails.
+    /// Replaces the running server with `wanted`, and returns the state of the new one. A signal
+    /// counts as a step that fails.
     pub(super) async fn replace(&self, wanted: Kind, timeout: Duration) -> Result<String, Failure> {
         let listen = |kind| {
             signal(kind).map_err(|error| Failure::new(format!("cannot handle signals: {error}")))
@@ -77,7 +78,7 @@ impl Switch<'_> {
         Err(Failure::new(format!("{cause}. {result}")))
     }
 
-    /// Makes this the only server, from any state.
+    /// Makes `kind` the only running server, from any state.
     async fn bring_up(
         &self,
         kind: Kind,
@@ -96,7 +97,7 @@ impl Switch<'_> {
         self.start(kind, self.commands.start(kind), child, timeout).await
     }
 
-    /// Only the way back goes on after one.
+    /// Refuses to go on with the switch after a signal. Only the rollback may continue.
     pub(super) fn require_no_signal(&self, kind: Kind) -> Result<(), Failure> {
         if kind == self.wanted && self.is_interrupted.get() {
             return Err(Failure::new("interrupted"));

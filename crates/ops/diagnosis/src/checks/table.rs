@@ -1,3 +1,5 @@
+//! The list of all checks, in the order in which they are reported.
+
 use super::{
     Check, certificates, contents, directories, ensemble, files, hostnames, limits, machine, myid,
     network, owners, paths, ports, repairs, server_list, servers, settings, syntax,

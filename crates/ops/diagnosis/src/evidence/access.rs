@@ -1,3 +1,5 @@
+//! Whether the server's user can write its directories.
+
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

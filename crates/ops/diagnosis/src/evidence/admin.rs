@@ -1,3 +1,5 @@
+//! Gathers what a server tells on its admin port.
+
 use std::collections::BTreeMap;
 use std::io;
 use std::net::TcpStream;

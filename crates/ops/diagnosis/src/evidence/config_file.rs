@@ -1,3 +1,5 @@
+//! Reads a `zoo.cfg` leniently, so that a faulty one can be examined.
+
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

@@ -1,3 +1,5 @@
+//! Summarizes a recovered tree for the checks.
+
 use std::collections::BTreeSet;
 
 use proto::path::QUOTA;

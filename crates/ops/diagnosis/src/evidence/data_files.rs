@@ -1,3 +1,5 @@
+//! Gathers facts about the files in a server's data directories.
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,7 +19,7 @@ use crate::system::{is_server, owner_and_mode, user_of};
 const PID_FILE: &str = "zookeeper_server.pid";
 /// The approximate ratio of a tree's memory to its snapshot's size.
 pub(crate) const MEMORY_PER_SNAPSHOT_BYTE: u64 = 3;
-/// The same ratio for a compressed snapshot.
+/// The approximate ratio of a tree's memory to the size of its compressed snapshot.
 pub(crate) const MEMORY_PER_COMPRESSED_BYTE: u64 = 12;
 /// Above any node size that a server accepts, yet small enough to scan for records.
 const READ_MAX_BYTES: usize = 16 << 20;

@@ -1,3 +1,5 @@
+//! Measures the file system of a directory, and how long an fsync takes there.
+
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;

@@ -1,3 +1,5 @@
+//! Tries recovery from a server's files, without changing them.
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;

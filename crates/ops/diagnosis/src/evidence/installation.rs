@@ -1,3 +1,5 @@
+//! Where the program and its scripts are, for the commands that findings suggest.
+
 use std::env;
 use std::fmt;
 use std::fs;

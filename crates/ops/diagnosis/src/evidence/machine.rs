@@ -1,3 +1,5 @@
+//! Facts about the host that the doctor runs on.
+
 /// The host's memory settings.
 #[derive(Debug, Default)]
 pub struct Machine {

@@ -1,3 +1,5 @@
+//! Joins all evidence about one member of the server list.
+
 use config::{Member, ServerId};
 
 use super::{Evidence, PeerPort, Purpose, Reach, Server};

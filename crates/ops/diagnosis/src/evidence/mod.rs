@@ -179,7 +179,7 @@ impl Evidence {
         Self::gather_with(request, None)
     }
 
-    /// The same, with the caller's own keys for the TLS ports.
+    /// Gathers the evidence, with the caller's own keys for the TLS ports.
     pub fn gather_with(request: &Request, tls: Option<Arc<ClientConfig>>) -> io::Result<Self> {
         let evidence = Evidence { tls, ..Evidence::default() };
         evidence.gather_all(request, request, &SystemProperties::from_process([]))

@@ -1,3 +1,5 @@
+//! A file system on which recovery can run without changing a real file.
+
 use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, ErrorKind};

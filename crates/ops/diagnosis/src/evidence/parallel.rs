@@ -1,3 +1,5 @@
+//! Runs probes concurrently, under one deadline.
+
 use std::sync::mpsc;
 use std::thread;
 use std::time::Instant;

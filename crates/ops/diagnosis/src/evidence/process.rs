@@ -1,3 +1,5 @@
+//! Finds the process that runs a configuration.
+
 use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 

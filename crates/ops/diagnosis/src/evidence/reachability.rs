@@ -1,3 +1,5 @@
+//! Resolves the members' names and tries their ports.
+
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};

@@ -1,3 +1,5 @@
+//! Reads the end of a server's transaction logs.
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Instant;

@@ -1,3 +1,5 @@
+//! Asks one server its four-letter words, and reads the answers.
+
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 

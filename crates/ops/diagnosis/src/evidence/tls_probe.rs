@@ -1,3 +1,5 @@
+//! Looks at a TLS port and its certificate, without a login.
+
 use std::error::Error;
 use std::io;
 use std::time::Duration;

@@ -12,7 +12,7 @@ use crate::{Failure, FailureKind, closest_name, znode_path};
 
 const PASSWORD_MAX_BYTES: usize = 1024;
 
-/// It has no `Debug`, because it holds a password.
+/// A change of users or roles. It has no `Debug`, because it may hold a password.
 #[derive(Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case", deny_unknown_fields)]
 pub enum Change {
@@ -85,7 +85,7 @@ pub struct Edit {
 }
 
 impl Edit {
-    /// It blocks while a password is hashed.
+    /// Prepares `change`. This blocks while a password is hashed.
     pub fn new(change: Change) -> Result<Self, Failure> {
         let password = match &change {
             Change::AddUser { expires_in_ms: Some(0), .. }
@@ -108,7 +108,8 @@ impl Edit {
         Some(tokio::task::spawn_blocking(find).await.ok().flatten().unwrap_or(new))
     }
 
-    /// `now_ms` is the time of a server, whose clock decides about expiry.
+    /// Makes the change in `document`. `now_ms` is the time of a server, whose clock decides about
+    /// expiry.
     pub(crate) fn apply(
         &self,
         document: &mut Document,
@@ -196,7 +197,8 @@ impl UserItems {
     }
 }
 
-/// `10.1.2.3/2` is refused: a lost digit must not admit a quarter of all addresses.
+/// Parses an address or a network. `10.1.2.3/2` is refused: a lost digit must not admit a quarter
+/// of all addresses.
 fn address(text: &str) -> Result<Alias, Failure> {
     let network = match Tenant::address(text) {
         Ok(Tenant::Address(network)) => network,
@@ -213,7 +215,8 @@ fn address(text: &str) -> Result<Alias, Failure> {
     Ok(Alias::Address(network))
 }
 
-/// Without the blanks that `openssl x509 -subject` prints and a server's identities lack.
+/// Parses a certificate's subject, and drops the blanks that `openssl x509 -subject` prints and a
+/// server's identities lack.
 fn subject(text: &str) -> Result<String, Failure> {
     let subject = text.trim().trim_start_matches("subject=").replace(" = ", "=");
     let parts: Vec<_> = subject.split("\\,").map(|part| part.replace(", ", ",")).collect();
@@ -305,7 +308,8 @@ fn grant_user(document: &mut Document, name: &str, items: &UserItems) -> Result<
     Ok(())
 }
 
-/// A typing error must not pass for a revocation.
+/// The failure for revoking what `holder` does not have: a typing error must not pass for a
+/// revocation.
 fn lacks(holder: &str, what: impl std::fmt::Display) -> Failure {
     Failure::new(format!("{holder} does not have {what}, so nothing was changed"))
         .with_kind(FailureKind::NotFound)
@@ -376,7 +380,7 @@ fn node(path: &str) -> Result<String, Failure> {
     znode_path(path).map_err(|why| Failure::invalid(format!("invalid path {path:?}: {why}")))
 }
 
-/// Words such as `read` are refused: their letters would grant more.
+/// Parses permissions. Words such as `read` are refused, because their letters would grant more.
 fn bits(letters: &str) -> Result<i32, Failure> {
     let add = |all: i32, letter| {
         subtree::permission(letter).filter(|bit| all & bit == 0).map(|bit| all | bit)

@@ -94,7 +94,7 @@ pub async fn status(client: &Client) -> Result<Status, Failure> {
     ask(client, STATUS_NODE).await
 }
 
-/// Without `user`, for a client that has not logged in.
+/// Explains the permissions of `user` on `path`, or with `None` those of an anonymous client.
 pub async fn explain(
     client: &Client,
     document: &Document,

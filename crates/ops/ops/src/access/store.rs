@@ -12,10 +12,10 @@ const ATTEMPTS: usize = 100;
 /// Leaves room in a request of the default `jute.maxbuffer`.
 const DOCUMENT_MAX_BYTES: usize = 1_000_000;
 
-/// What an ensemble has.
+/// The users and roles that an ensemble has stored.
 pub struct Stored {
     pub document: Document,
-    /// Of the connected server.
+    /// The status of the server that they were read from.
     pub status: Status,
     node: Node,
 }
@@ -23,7 +23,7 @@ pub struct Stored {
 #[derive(Clone, Copy)]
 enum Node {
     Missing,
-    /// Somebody else has made it, and servers ignore it.
+    /// An ordinary client has created the node, and servers ignore it.
     Foreign,
     Version(i32),
 }

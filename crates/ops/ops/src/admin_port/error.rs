@@ -1,3 +1,5 @@
+//! The failures of a request to the admin port, each with its next step.
+
 use std::fmt::Display;
 use std::io;
 
@@ -117,7 +119,7 @@ impl Error {
     }
 }
 
-/// The `source` of an I/O error skips the error that it wraps.
+/// The cause of an error. For an I/O error, `source` would skip the error that it wraps.
 fn inner<'a>(
     error: &'a (dyn std::error::Error + 'static),
 ) -> Option<&'a (dyn std::error::Error + 'static)> {

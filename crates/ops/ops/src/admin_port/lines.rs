@@ -1,3 +1,5 @@
+//! The lines of a streamed response, such as the change feed.
+
 use reqwest::Response;
 
 use super::Error;

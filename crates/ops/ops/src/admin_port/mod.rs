@@ -38,7 +38,8 @@ impl AdminClient {
         &self.urls
     }
 
-    /// Without credentials it names its address as its identity, as earlier releases require.
+    /// A client without credentials names its address as its identity, as servers of earlier
+    /// releases require.
     #[must_use]
     pub fn or_by_address(mut self) -> Self {
         self.authorization.get_or_insert(HeaderValue::from_static("ip"));

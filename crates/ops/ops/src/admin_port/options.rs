@@ -1,3 +1,5 @@
+//! Builds the client of the admin port from URLs, credentials and TLS files.
+
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -88,7 +90,8 @@ fn read(path: &Path) -> Result<Vec<u8>, Error> {
         .map_err(|error| Error::Usage(format!("cannot read {}: {error}", path.display())))
 }
 
-/// Also accepts `host`, `host:port`, and the URL of the commands.
+/// Parses the URL of an admin port. It also accepts `host`, `host:port`, and a URL that ends in
+/// `/commands`.
 pub fn parse_url(text: &str) -> Result<Url, Error> {
     let text = text.trim();
     let invalid =
@@ -112,7 +115,8 @@ pub fn parse_url(text: &str) -> Result<Url, Error> {
     Ok(url)
 }
 
-/// The header has a space between scheme and credentials; the option may have a colon.
+/// The `Authorization` header for `--auth`. It has a space between scheme and credentials, where
+/// the option may have a colon.
 fn authorization(auth: &str) -> Result<HeaderValue, Error> {
     let invalid = || Error::Usage("--auth must be digest:USER:PASSWORD, ip or x509".to_owned());
     let (scheme, credentials) = auth.split_once([':', ' ']).unwrap_or((auth, ""));

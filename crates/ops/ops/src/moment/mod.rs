@@ -21,7 +21,7 @@ pub enum Moment {
     Zxid(Zxid),
     /// After all transactions up to this time, in ms since 1970.
     Time(i64),
-    /// The same, but given as an age, which is another time in each run.
+    /// A time in ms since 1970 that was given as an age, and so is another one in each run.
     Age(i64),
 }
 

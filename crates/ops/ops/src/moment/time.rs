@@ -16,7 +16,7 @@ const DATE_FORMATS: [&str; 5] = [
 /// The year 5138. Larger numbers are milliseconds, or worse.
 const UNIX_SECONDS_MAX: u64 = 100_000_000_000;
 
-/// `None` if the text is no time, and an error if it is one without a single meaning.
+/// Parses a time; `None` if the text is none, and an error if it has no single meaning.
 pub fn parse_time(text: &str) -> Option<Result<Timestamp, String>> {
     parse(text, &TimeZone::try_system().unwrap_or_else(|_| local_zone_fallback()))
 }
@@ -66,7 +66,7 @@ fn unix_time(text: &str) -> Option<Result<Timestamp, String>> {
     Timestamp::from_millisecond((seconds * 1000 + ms).cast_signed()).ok().map(Ok)
 }
 
-/// A weekday that does not fit the date makes it no time.
+/// Parses a date and time without a zone. A weekday that does not fit the date is refused.
 fn date_time(text: &str) -> Option<DateTime> {
     let with_format = |format: &&str| strtime::parse(format, text).ok()?.to_datetime().ok();
     DATE_FORMATS.iter().find_map(with_format).or_else(|| text.parse().ok())
@@ -85,7 +85,8 @@ fn offset(zone: &str) -> Option<Offset> {
     strtime::parse("%z", format!("{digits:0<5}")).ok().filter(|_| digits.len() >= 3)?.offset()
 }
 
-/// Abbreviations are not unique: CST is used in China, Cuba and the United States.
+/// Reads `time` in a zone that is an offset or this machine's abbreviation. Other abbreviations are
+/// not unique: CST is used in China, Cuba and the United States.
 fn in_named_zone(time: DateTime, zone: &str, local: &TimeZone) -> Result<Timestamp, String> {
     let readings = local.to_ambiguous_timestamp(time);
     let fits = |reading: &Timestamp| {

@@ -17,7 +17,7 @@ pub fn events_query() -> Query {
     Query { topic: Topic::Events, ..Query::default() }
 }
 
-/// The oldest first.
+/// The events of all servers, oldest first.
 pub fn events(answers: &[Answer]) -> Vec<Event> {
     let reports = answers.iter().flat_map(|answer| &answer.report);
     let mut events = Vec::from_iter(reports.flat_map(|report| &report.events).flatten().cloned());
@@ -44,7 +44,7 @@ pub fn event_line(event: &Event) -> String {
     ))
 }
 
-/// The slowest first.
+/// The `rows` slowest requests of all servers, slowest first.
 pub fn slow_requests(answers: &[Answer], rows: usize) -> Vec<SlowRequest> {
     let reports = answers.iter().flat_map(|answer| &answer.report).flat_map(|report| &report.slow);
     let mut requests = Vec::from_iter(reports.flat_map(|slow| &slow.requests).cloned());

@@ -46,7 +46,7 @@ pub struct Answer {
     pub id: Option<i64>,
     /// A client port or an admin port.
     pub address: String,
-    /// Or why there is none.
+    /// The server's report, or why there is none.
     pub report: Result<Report, String>,
 }
 
@@ -101,7 +101,8 @@ pub async fn set_threshold(client: &Client, threshold_ms: u32) -> Result<(), Loa
     Ok(())
 }
 
-/// Gives up after the first failed attempt; the client goes on trying for the next round.
+/// Waits for a session, but gives up after the first failed attempt. The client goes on trying for
+/// the next round.
 async fn connect(client: &Client) -> Result<(), String> {
     let mut connected = pin!(client.connected());
     loop {

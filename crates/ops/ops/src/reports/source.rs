@@ -16,7 +16,7 @@ use crate::probe::server_id_of;
 /// A server that takes longer is marked, and the others are shown.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
-/// A way to a server.
+/// The port at which a server is asked.
 pub enum Source {
     ClientPort(Client),
     AdminPort(AdminClient, Url),
@@ -25,7 +25,7 @@ pub enum Source {
 /// What each server is asked.
 pub struct Question {
     pub query: Query,
-    /// Is set first.
+    /// A threshold of slow requests to set before the query.
     pub threshold_ms: Option<u32>,
 }
 

@@ -1,6 +1,6 @@
 //! Patterns for names.
 
-/// `*` is any text, `?` any letter.
+/// Whether `name` matches `pattern`, in which `*` is any text and `?` any character.
 pub fn matches_glob(pattern: &str, name: &str) -> bool {
     let pattern: Vec<char> = pattern.chars().collect();
     let name: Vec<char> = name.chars().collect();

@@ -4,7 +4,8 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use client::Stat;
 use serde_json::{Value, json};
 
-/// Numbers that do not fit into JavaScript's are hexadecimal texts; times are ms since 1970.
+/// A stat as JSON. Numbers that do not fit into JavaScript's are hex strings; times are ms since
+/// 1970.
 pub fn stat_json(stat: &Stat) -> Value {
     json!({
         "czxid": format!("0x{:x}", stat.czxid.0),

@@ -12,7 +12,7 @@ use super::walk::Visited;
 /// A node in an export: one JSON object a line, parents first, siblings sorted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// Below the root of the export; the root's own is empty.
+    /// The path relative to the root of the export; the root's own is empty.
     pub path: String,
     pub data: Option<Vec<u8>>,
     /// Entries as they are typed: `scheme:id:perms`.
@@ -25,13 +25,13 @@ pub struct Record {
 /// When the server deletes a node by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// Never, as far as is known.
+    /// The node stays, as far as is known.
     Plain,
-    /// With its session. That is not exported, so the node is not imported.
+    /// The node ends with its session. Sessions are not exported, so the node is not imported.
     Ephemeral,
-    /// Some time after its last child.
+    /// The node is deleted some time after its last child.
     Container,
-    /// Without children and changes for so long, ms.
+    /// The node is deleted after this many ms without children and changes.
     Ttl(u64),
 }
 
@@ -45,7 +45,8 @@ pub enum InvalidRecord {
 }
 
 impl Kind {
-    /// From the owner in a stat. Servers show clients those of ephemerals only.
+    /// The kind that the owner in a stat encodes. Servers show clients only the owners of
+    /// ephemerals.
     pub fn of(owner: i64) -> Self {
         let rules = EphemeralRules { extended_types: true, emulate_353: false };
         match rules.classify(owner) {

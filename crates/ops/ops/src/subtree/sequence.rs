@@ -13,7 +13,8 @@ use super::record::{Kind, Record};
 
 /// The most that the counter of one node is advanced by, unless `-n` says otherwise.
 pub const DEFAULT_LIMIT: u32 = 1_000_000;
-/// Created and deleted in the same transaction, so no client can read it.
+/// The name of the child that advances a counter. It is created and deleted in one transaction, so
+/// no client can read it.
 pub const PLACEHOLDER: &str = "oxkeeper-import-sequence";
 /// Well below the default of `jute.maxbuffer`.
 const TRANSACTION_BYTES: usize = 128 << 10;
@@ -83,7 +84,7 @@ impl Counters {
         });
     }
 
-    /// There are no more records.
+    /// Takes note that there are no more records.
     pub fn finish(&mut self) {
         while let Some(parent) = self.open.pop() {
             self.close(parent);

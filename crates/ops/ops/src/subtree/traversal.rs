@@ -22,12 +22,14 @@ pub trait Reader {
     /// The requests for a node whose replies are awaited at once.
     fn request(&self, path: &str) -> Self::Request;
 
-    /// The same for a later sibling; `None` if there is no room for its replies.
+    /// Sends the requests for a node that is visited later; `None` if there is no room for its
+    /// replies.
     fn request_ahead(&self, path: &str) -> Option<Self::Request> {
         Some(self.request(path))
     }
 
-    /// `None` for a node that is gone. `depth` is 0 for the root of the walk.
+    /// Awaits the replies about a node; `None` if it is gone. `depth` is 0 for the root of the
+    /// walk.
     fn receive(
         &mut self,
         path: &str,
@@ -49,7 +51,7 @@ pub type Received<R> = (<R as Reader>::Node, Option<<R as Reader>::Listing>);
 /// Visits parents first, and siblings in the order of their listing.
 pub struct Traversal<R: Reader> {
     pub reader: R,
-    /// Until it has been visited.
+    /// The root of the walk, until it has been visited.
     root: Option<String>,
     levels: Vec<Level<R>>,
     /// Whether the deepest level holds the children of the node that was visited last.
@@ -63,7 +65,7 @@ pub struct Level<R: Reader> {
     /// The child that was visited last.
     pub last: Option<String>,
     names: VecDeque<String>,
-    /// For the first of `names`.
+    /// The requests that were sent ahead, in the order of `names`.
     requests: VecDeque<R::Request>,
     read_ahead: usize,
 }
@@ -78,7 +80,7 @@ impl<R: Reader> Traversal<R> {
         Traversal { reader, root: None, levels, has_descended: false }
     }
 
-    /// From the root down; empty at the end.
+    /// The position of the walk, from the root down; empty at the end.
     pub fn levels(&self) -> &[Level<R>] {
         &self.levels
     }

@@ -32,7 +32,7 @@ pub struct Visited {
     /// How far below the root.
     pub depth: usize,
     pub stat: Stat,
-    /// Sorted.
+    /// The names of the children, sorted.
     pub children: Vec<String>,
     pub content: Option<Content>,
 }
@@ -44,12 +44,13 @@ pub struct Content {
 }
 
 impl<'a> Walk<'a> {
-    /// Names and stats only. A `reads` that watches sets a watch on every list of children.
+    /// A walk that reads names and stats only. A `reads` that watches sets a watch on every list of
+    /// children.
     pub fn names(client: &'a Client, reads: Watching<'a>, root: &str) -> Self {
         Self::new(WholeLists { client, reads, with_content: false }, root)
     }
 
-    /// With data and ACLs.
+    /// A walk that also reads the data and the ACL of each node.
     pub fn contents(client: &'a Client, reads: Watching<'a>, root: &str) -> Self {
         Self::new(WholeLists { client, reads, with_content: true }, root)
     }

@@ -1,3 +1,5 @@
+//! The shell's commands for ACLs and logins.
+
 use std::cell::Cell;
 
 use client::{Acl, AclList, Id};

@@ -1,3 +1,5 @@
+//! The shell's `version`, `config` and `reconfig`.
+
 use client::{Data, Reconfig};
 use config::Properties;
 use ops::subtree;

@@ -1,3 +1,5 @@
+//! The shell's commands that read nodes.
+
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};

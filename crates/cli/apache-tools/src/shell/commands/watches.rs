@@ -1,3 +1,5 @@
+//! The shell's commands that add, remove and follow watches.
+
 use client::{AddWatchMode, Error, ErrorCode, Event, WatcherKind};
 use serde_json::json;
 

@@ -1,3 +1,5 @@
+//! The shell's commands that create, change and delete nodes.
+
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, Engine};

@@ -1,3 +1,5 @@
+//! Tab completion of commands and paths.
+
 use std::time::Duration;
 
 use client::Client;

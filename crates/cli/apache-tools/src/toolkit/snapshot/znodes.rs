@@ -1,3 +1,5 @@
+//! Loads a snapshot as a tree that the tools can walk.
+
 use std::hash::BuildHasher;
 use std::path::Path;
 
@@ -51,7 +53,7 @@ pub(super) struct Usage {
 pub(super) enum Step<'a> {
     /// A node, before what is below it.
     Enter { at: NodeIndex, path: &'a str, level: usize },
-    /// The same node, after that.
+    /// A node, after what is below it.
     Leave { at: NodeIndex },
 }
 

@@ -1,3 +1,5 @@
+//! Cuts a copy of a transaction log after a zxid.
+
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::Path;

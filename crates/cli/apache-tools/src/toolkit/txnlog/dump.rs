@@ -1,3 +1,5 @@
+//! Prints the records of a transaction log.
+
 use std::path::Path;
 
 use super::frames::{Damage, Frames};

@@ -1,3 +1,5 @@
+//! Reads a transaction log frame by frame, damaged ones included.
+
 use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::path::Path;

@@ -1,3 +1,5 @@
+//! Writes the repaired copy of a transaction log.
+
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
