@@ -47,6 +47,12 @@ const EFFECTS: &[&str] = &[
     "parking_lot",
 ];
 
+/// The folders whose code runs inside a server, and so must not import [`TERMINAL`].
+const WITHOUT_TERMINAL: &[&str] = &["crates/ops", "crates/server"];
+
+/// Crates that parse command lines, prompt or draw.
+const TERMINAL: &[&str] = &["clap", "crossterm", "indicatif", "rustyline"];
+
 /// Breaches of the layering in the checkout at `root`.
 pub fn check(root: &Path, packages: &[Package]) -> Vec<String> {
     let ours: Vec<&Package> = packages.iter().filter(|package| package.is_ours()).collect();
@@ -70,6 +76,9 @@ pub fn check(root: &Path, packages: &[Package]) -> Vec<String> {
             }
             if folder == COMMANDS && imported_layer == Some(layer) && name != COMMANDS_LIBRARY {
                 report(format!("{name} is a program too; use a library"));
+            }
+            if WITHOUT_TERMINAL.contains(&folder) && TERMINAL.contains(&name) {
+                report(format!("is a library and returns values, no {name} there"));
             }
             if folder == SANS_IO && EFFECTS.contains(&name) {
                 report(format!("is below the sans-IO line, no {name} there"));
@@ -114,6 +123,16 @@ mod tests {
         let breaches = check(Path::new("/"), &packages);
         assert_eq!(breaches.len(), 3, "{breaches:?}");
         assert_eq!(breaches[0], "proto: must not import storage, which is in a later folder");
+    }
+
+    #[test]
+    fn only_commands_use_the_terminal() {
+        let packages = [
+            package("ops", "backup", &[("indicatif", None)]),
+            package("cli", "commands", &[("indicatif", None)]),
+        ];
+        let breaches = check(Path::new("/"), &packages);
+        assert_eq!(breaches, ["backup: is a library and returns values, no indicatif there"]);
     }
 
     #[test]
