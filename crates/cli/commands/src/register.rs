@@ -104,9 +104,10 @@ impl Args {
                     failure.message += &format!("; {result}");
                     return Err(failure);
                 }
-                signal = signals.next() => match signal.is_shutdown() {
-                    true => break Some(signal),
-                    false => child.forward(signal),
+                signal = signals.next() => if signal.is_shutdown() {
+                    break Some(signal);
+                } else {
+                    child.forward(signal);
                 },
             }
         };

@@ -4,8 +4,7 @@ use std::fmt::Display;
 use std::io;
 use std::path::Path;
 
-use ops::Failure;
-use ops::admin_port;
+use ops::{Failure, admin_port};
 
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 

@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 
 use clap::builder::BoolishValueParser;
-use ops::Failure;
-use ops::admin_port;
+use ops::{Failure, admin_port};
 use serde::{Deserialize, Serialize};
 use tls::folder;
 

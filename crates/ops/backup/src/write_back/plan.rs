@@ -3,8 +3,7 @@
 use std::collections::HashSet;
 
 use client::{Client, Error, ErrorCode};
-use ops::counted;
-use ops::subtree;
+use ops::{counted, subtree};
 use proto::{AclList, Data, Stat, path};
 
 use super::{Node, Subtree, WriteOptions, acl, join};

@@ -101,9 +101,10 @@ pub(super) fn client_port(evidence: &Evidence) -> Vec<Problem> {
             "server {} is running, but its client port cannot be reached ({}): {}",
             member.id,
             server.reach,
-            match server.reach.is_filtered() {
-                true => "a firewall blocks it",
-                false => "a firewall rejects it, or its clientPort or clientPortAddress differs",
+            if server.reach.is_filtered() {
+                "a firewall blocks it"
+            } else {
+                "a firewall rejects it, or its clientPort or clientPortAddress differs"
             }
         );
         let fix = format!("For clients, {}.", open_ports(&[server.port], &server.host));
