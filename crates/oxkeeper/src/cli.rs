@@ -4,10 +4,10 @@ use std::path::Path;
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use command_line::{TargetArgs, closest_name, exit_with_usage};
+use commands::local_ensemble::Ensemble;
 
 use crate::accept_loss::AcceptDataLoss;
 use crate::completions::Completions;
-use crate::ensemble::Ensemble;
 use crate::examples;
 use crate::purge::Purge;
 use crate::shell::Shell;

@@ -5,8 +5,6 @@ mod cli;
 #[cfg(test)]
 mod command_tree_tests;
 mod completions;
-mod controller;
-mod ensemble;
 mod examples;
 mod help;
 mod java;
@@ -16,7 +14,6 @@ mod self_check;
 mod serve;
 mod server_options;
 mod shell;
-mod signals;
 mod start_report;
 mod system;
 mod tool;

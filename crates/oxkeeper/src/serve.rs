@@ -8,6 +8,7 @@ use std::{io, thread};
 
 use admin::AdminServer;
 use command_line::Output;
+use commands::shutdown::{EXIT_WITH_PARENT, Outcome, Signals, exit_with_parent};
 use config::environment::{self, Variables};
 use config::{
     Config, ConsoleMode, ExitCode as Code, JavaCommand, Source, SystemProperties, preflight,
@@ -19,17 +20,13 @@ use tokio::sync::oneshot;
 use tracing::{error, info, warn};
 
 use crate::self_check::SelfCheck;
-use crate::signals::{Outcome, Signals};
-use crate::system::{self, PerfData};
+use crate::system::PerfData;
 use crate::version::version;
 use crate::{server_options, start_report};
 
 pub(crate) const FROM_ENV: &str = "--from-env";
 
 const BIND_POLL_INTERVAL: Duration = Duration::from_millis(20);
-
-/// The environment variable that makes a server exit with its parent process.
-pub(crate) const EXIT_WITH_PARENT: &str = "OXKEEPER_ENDS_WITH_PARENT";
 
 /// Runs a server with these command-line arguments until it is stopped.
 pub(crate) fn run(args: &[String]) -> ExitCode {
@@ -44,7 +41,7 @@ pub(crate) fn run(args: &[String]) -> ExitCode {
     }
     let log = logging::init();
     if std::env::var_os(EXIT_WITH_PARENT).is_some()
-        && let Err(error) = system::exit_with_parent()
+        && let Err(error) = exit_with_parent()
     {
         logging::print_error(&format!(
             "oxkeeper: cannot make this server exit with its parent process: {error}"

@@ -1,5 +1,7 @@
 //! The subcommands of `oxkeeper` that talk to an ensemble, one module each. Those on top of the
 //! client and `oxkeeper-recipes` work with any ZooKeeper-compatible server.
+//!
+//! [`local_ensemble`] and [`fault_proxy`] run servers of their own, for experiments and tests.
 
 mod access;
 mod backup;
@@ -11,10 +13,12 @@ mod discover;
 pub mod doctor;
 mod elect;
 mod events;
+pub mod fault_proxy;
 mod guarded;
 mod history;
 mod id;
 mod limit;
+pub mod local_ensemble;
 mod lock;
 mod member;
 mod nodes;
@@ -23,6 +27,7 @@ mod register;
 mod reports;
 mod retry;
 mod session;
+pub mod shutdown;
 mod status;
 mod tls;
 mod top;

@@ -6,7 +6,6 @@ mod digest;
 
 use std::process::ExitCode;
 
-use crate::controller;
 use crate::purge::Purge;
 use crate::serve;
 use crate::tool;
@@ -65,7 +64,9 @@ fn run_class(flags: Vec<String>, class: &str, args: Vec<String>) -> ExitCode {
         "server.persistence.TxnLogToolkit" => tool::run(toolkit::txnlog, &args, &flags),
         "server.util.LogChopper" => tool::run(toolkit::chop, &args, &flags),
         "server.TraceFormatter" => tool::run(toolkit::trace, &args, &flags),
-        "server.controller.ControllerService" => controller::run(&flags, &args),
+        "server.controller.ControllerService" => {
+            commands::fault_proxy::run(&flags, &args, version())
+        }
         "server.auth.DigestAuthenticationProvider" => digest::run(&args, &flags),
         _ => {
             eprintln!(

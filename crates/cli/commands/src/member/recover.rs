@@ -1,4 +1,4 @@
-//! The arguments of `oxkeeper member recover`. It needs the server's code, so the program runs it.
+//! The arguments of `oxkeeper member recover`. The program runs it, beside `oxkeeper server`.
 
 use command_line::{Outcome, Output, TargetArgs};
 

@@ -8,8 +8,7 @@ use std::time::Duration;
 
 use super::certificates::SETTING;
 use super::layout::{Layout, Prepared};
-use crate::serve::EXIT_WITH_PARENT;
-use crate::system;
+use crate::shutdown::{self, EXIT_WITH_PARENT};
 
 /// How long to wait for the reply to `srvr`.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -50,7 +49,7 @@ impl Member {
             .env(EXIT_WITH_PARENT, "1")
             .stdout(log.try_clone()?)
             .stderr(log);
-        system::make_stoppable(&mut command);
+        shutdown::make_stoppable(&mut command);
         let process = Some(command.spawn()?);
         Ok(Member { id, port, admin_port, is_https, tls_dir, command, process })
     }
@@ -99,7 +98,7 @@ impl Member {
     /// Requests a clean shutdown without waiting for it.
     pub(super) fn request_stop(&mut self) {
         if let Some(process) = &mut self.process {
-            system::request_stop(process);
+            shutdown::request_stop(process);
         }
     }
 

@@ -44,7 +44,7 @@ the last start adds or removes members.";
 /// Run several servers on this machine as one ensemble and watch them
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
-pub(crate) struct Ensemble {
+pub struct Ensemble {
     /// Number of voting servers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=99))]
     pub(super) servers: u16,
@@ -73,7 +73,7 @@ pub(crate) struct Ensemble {
 }
 
 impl Ensemble {
-    pub(crate) fn run(&self) -> ExitCode {
+    pub fn run(&self) -> ExitCode {
         let code = match logging::init().and_then(|_| self.run_servers()) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => {
@@ -121,7 +121,7 @@ enum Event {
 /// Input lines and stop signals. At the end of the input the ensemble runs until a signal arrives.
 fn events() -> io::Result<Receiver<Event>> {
     let (sender, events) = channel();
-    let mut signals = crate::signals::Signals::register()?;
+    let mut signals = crate::shutdown::Signals::register()?;
     let lines = sender.clone();
     thread::Builder::new().name("signals".to_owned()).spawn(move || {
         signals.wait_for(std::future::pending::<()>());

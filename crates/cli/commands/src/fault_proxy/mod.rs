@@ -16,20 +16,19 @@ use std::{io, thread};
 use command::Command;
 use config::{Config, ListenAddress, SystemProperties, preflight};
 use proxy::Proxy;
-use server::Server;
+use server::{Server, Version};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tracing::{error, info};
 
-use crate::signals::{Outcome, Signals};
-use crate::version::version;
+use crate::shutdown::{Outcome, Signals};
 
 const USAGE: &str = "Usage: TestControllerMain controller-port configfile";
 const CONTROLLER_PORT: &str = "zookeeper.controllerPort";
 const CLIENT_PORT: &str = "zookeeper.clientPortAddress";
 
 /// Runs the service until `SHUTDOWN` or a signal.
-pub(crate) fn run(flags: &[String], args: &[String]) -> ExitCode {
-    let code = match serve(flags, args) {
+pub fn run(flags: &[String], args: &[String], version: Version) -> ExitCode {
+    let code = match serve(flags, args, version) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             logging::print_error(&format!("{error}\n{USAGE}"));
@@ -40,7 +39,7 @@ pub(crate) fn run(flags: &[String], args: &[String]) -> ExitCode {
     code
 }
 
-fn serve(flags: &[String], args: &[String]) -> Result<(), Box<dyn Error>> {
+fn serve(flags: &[String], args: &[String], version: Version) -> Result<(), Box<dyn Error>> {
     let [file] = args else { return Err("Require config file as cmd line argument".into()) };
     let properties = SystemProperties::from_process(flags.iter().map(String::as_str));
     let mut config = Config::from_file(file, &properties)?;
@@ -59,7 +58,7 @@ fn serve(flags: &[String], args: &[String]) -> Result<(), Box<dyn Error>> {
     config.listeners.plain = Some(ListenAddress { host: Some(localhost), port: 0 });
     let mut signals = Signals::register()?;
     let (report, mut ended) = unbounded_channel();
-    let mut backend = Backend::start(config, report.clone())?;
+    let mut backend = Backend::start(config, version, report.clone())?;
     let proxy = Proxy::open(clients.0, backend.address()?)?;
     info!("serving clients on {}, commands on {}", clients.1, commands.1);
     thread::Builder::new().name("commands".to_owned()).spawn(move || {
@@ -88,14 +87,19 @@ fn listen(port: u16) -> io::Result<(TcpListener, SocketAddr)> {
 /// The server behind the proxy.
 struct Backend {
     config: Config,
+    version: Version,
     /// Receives the reason when the server fails.
     report: UnboundedSender<Option<String>>,
     server: Option<Server>,
 }
 
 impl Backend {
-    fn start(config: Config, report: UnboundedSender<Option<String>>) -> io::Result<Self> {
-        let mut backend = Backend { config, report, server: None };
+    fn start(
+        config: Config,
+        version: Version,
+        report: UnboundedSender<Option<String>>,
+    ) -> io::Result<Self> {
+        let mut backend = Backend { config, version, report, server: None };
         backend.restart()?;
         Ok(backend)
     }
@@ -108,8 +112,7 @@ impl Backend {
             // The receiver is gone during shutdown.
             let _ = report.send(Some(failure.to_string()));
         };
-        let server =
-            Server::start(self.config.clone(), version(), admin::AdminServer::start, on_failure);
+        let server = Server::start(self.config.clone(), self.version.clone(), admin::AdminServer::start, on_failure);
         self.server = Some(server.map_err(io::Error::other)?);
         Ok(())
     }
