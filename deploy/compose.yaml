@@ -1,4 +1,4 @@
-# Three servers on one machine; see docs/containers.md.
+# Three servers on one machine; see docs/guide/containers.md.
 #
 #   ZOO_SUPER_PASSWORD=... docker compose -f deploy/compose.yaml up --build --wait
 name: oxkeeper

@@ -38,7 +38,7 @@ jobs:
           name: program
           path: |
             target/gate/oxkeeper
-            docs/test-results.json
+            docs/development/test-results.json
             target/gate/build.log
           overwrite: true
           retention-days: 14
@@ -99,7 +99,7 @@ jobs:
           name: results-${{ matrix.prefix }}
           path: |
             target/gate/*.log
-            docs/test-results.*
+            docs/development/test-results.*
             fuzz/artifacts
           overwrite: true
           retention-days: 14

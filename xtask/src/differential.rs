@@ -51,7 +51,7 @@ pub struct Args {
     /// Change a request on its way to the tested server, to prove that it is noticed.
     #[arg(long)]
     inject: bool,
-    /// Only print the list of intended differences, the text of docs/differences.md.
+    /// Only print the list of intended differences, the text of docs/reference/differences.md.
     #[arg(long)]
     explain: bool,
     /// Write what was compared, and with which result, to this file.

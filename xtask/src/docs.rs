@@ -26,29 +26,25 @@ const INTRODUCTION: &str = "\
 
 <!-- Made by `cargo xtask docs` from crates/common/config/src/keys; edit there. -->
 
-This page lists every key of `zoo.cfg` and every property of ZooKeeper 3.9, and says for each
-whether Oxkeeper acts on it.
+This page lists every key of `zoo.cfg` and every property of ZooKeeper 3.9, and says whether
+Oxkeeper acts on it. The keys that begin with `oxkeeper.` are additions, which Java ignores.
 
 ## How settings are read
 
-- `zoo.cfg` is a Java properties file: `key=value`, comments begin with `#`, a backslash at the
-  end of a line goes on in the next one. When a key stands there twice, the last line counts and a
-  warning says so.
-- A **property** is given as `-Dname=value`: on the command line before the file's name, or in the
-  environment variables `SERVER_JVMFLAGS`, `JVMFLAGS`, `JAVA_TOOL_OPTIONS`, `JDK_JAVA_OPTIONS` and
-  `_JAVA_OPTIONS`.
-- A key that has a property may stand in either place. `snapCount=1000` in the file and
-  `-Dzookeeper.snapCount=1000` mean the same. When both are given, the file wins, as in Java.
-- A row without a property works in the file only. A row whose key is empty works as a property
-  only; in the file it has no effect, and a warning says so.
-- A key that nobody knows has no effect. A warning names the known key that looks most like it.
+- `zoo.cfg` is a [Java properties file](tools.md#file-syntax). If a key occurs twice, the last line
+  counts, with a warning. An unknown key has no effect, and gives a warning too.
+- A **property** is given as `-Dname=value`, [on the command line or in a variable](tools.md#properties).
+- A setting with a key and a property can be given in either place. The file wins, as in Java.
+- A setting without a property works only in the file. One without a key works only as a property.
 
-## What happens to a bad value
+## Allowed values
 
-- *or no start*: the server refuses to start and names file, line, key, value and what is allowed.
-- *or the default*: the default counts, and a warning says so.
-- `true` in any case is true and anything else is false where it says *true; anything else is
-  false*.
+- *strict*: a bad value stops the start. The error names the line and what is allowed.
+- Any other bad number is replaced by the default, with a warning.
+- *int* and *long* have 32 and 64 bits. Unless they are strict or decimal, `0x` begins a hexadecimal
+  number and `0` an octal one.
+- *boolean*: `true`, in any case, is true. Unless it is strict, anything else is false, even `yes`.
+- *list*: items with commas between them.
 
 ## Does it act on it?
 
@@ -93,7 +89,10 @@ pub fn check(root: &Path) -> Vec<String> {
 }
 
 fn pages() -> [(&'static str, String); 2] {
-    [("docs/configuration.md", configuration()), ("docs/differences.md", explained::markdown())]
+    [
+        ("docs/reference/configuration.md", configuration()),
+        ("docs/reference/differences.md", explained::markdown()),
+    ]
 }
 
 /// The page about every setting.
@@ -135,17 +134,17 @@ fn row(spec: &KeySpec) -> String {
 fn allowed(spec: &KeySpec) -> String {
     match spec.style {
         _ if spec.stays_on() => "false; anything else is true".to_owned(),
-        Style::StrictInt => "32-bit number, or no start".to_owned(),
-        Style::StrictLong => "64-bit number, or no start".to_owned(),
-        Style::StrictBool => "true or false, or no start".to_owned(),
-        Style::StrictDouble => "number, or no start".to_owned(),
-        Style::Size => "number, also with k, m, g or % (`200m`), or no start".to_owned(),
-        Style::Interval => "number, also with ms, s, m, h or d (`30m`), or no start".to_owned(),
-        Style::Int => "32-bit number (also 0x…, octal), or the default".to_owned(),
-        Style::Long => "64-bit number (also 0x…, octal), or the default".to_owned(),
-        Style::DecimalOrDefault => "64-bit number, or the default".to_owned(),
-        Style::Double => "number, or the default".to_owned(),
-        Style::Bool | Style::BoolTrue => "true; anything else is false".to_owned(),
+        Style::StrictInt => "strict int".to_owned(),
+        Style::StrictLong => "strict long".to_owned(),
+        Style::StrictBool => "strict boolean".to_owned(),
+        Style::StrictDouble => "strict number".to_owned(),
+        Style::Size => "strict number, also with k, m, g or % (`200m`)".to_owned(),
+        Style::Interval => "strict number, also with ms, s, m, h or d (`30m`)".to_owned(),
+        Style::Int => "int".to_owned(),
+        Style::Long => "long".to_owned(),
+        Style::DecimalOrDefault => "decimal long".to_owned(),
+        Style::Double => "number".to_owned(),
+        Style::Bool | Style::BoolTrue => "boolean".to_owned(),
         Style::ExactWord(word) => format!("exactly `{word}`; anything else is the default"),
         Style::OneOf(words) => {
             let word = |word: &&str| match *word {
@@ -157,7 +156,7 @@ fn allowed(spec: &KeySpec) -> String {
         Style::Text => "text".to_owned(),
         Style::Path => "path".to_owned(),
         Style::Host => "host name or address".to_owned(),
-        Style::List => "items with commas between them".to_owned(),
+        Style::List => "list".to_owned(),
         Style::Class => "name of a Java class".to_owned(),
         Style::Hex => "hexadecimal number without 0x".to_owned(),
         Style::Member => "a line of the server list".to_owned(),

@@ -1,4 +1,4 @@
-// The answers of the JSON API, as docs/api.md describes them.
+// The answers of the JSON API, as docs/reference/api.md describes them.
 
 export interface Session {
   mode: "read-only" | "read-write";

@@ -91,5 +91,5 @@ pub use watcher::Watcher;
 
 /// Compiles the examples in the manual.
 #[cfg(all(doctest, feature = "sasl"))]
-#[doc = include_str!("../../../docs/rust-client.md")]
+#[doc = include_str!("../../../docs/reference/rust-client.md")]
 struct ManualExamples;

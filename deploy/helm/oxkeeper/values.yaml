@@ -1,4 +1,4 @@
-# The values that charts share; see docs/kubernetes.md. These are known:
+# The values that charts share; see docs/reference/helm.md. These are known:
 #   imageRegistry: registry.example     replaces the registry of image.repository
 #   imagePullSecrets: [NAME]            in addition to image.pullSecrets
 #   storageClass, defaultStorageClass   if persistence.storageClass is empty
@@ -23,7 +23,7 @@ replicaCount: 3
 fullnameOverride: ""
 clusterDomain: cluster.local
 
-# More keys for zoo.cfg, dotted or nested; see docs/configuration.md. null removes a default.
+# More keys for zoo.cfg, dotted or nested; see docs/reference/configuration.md. null removes a default.
 config:
   tickTime: 2000
   initLimit: 10
@@ -53,7 +53,7 @@ persistence:
   # Default: that of `global`, or else the cluster's. "-" asks for a volume without a class.
   storageClass: ""
 
-# The memory limit also limits the tree; see docs/limits.md.
+# The memory limit also limits the tree; see docs/reference/limits.md.
 resources:
   requests: {cpu: 100m, memory: 1Gi}
   limits: {memory: 1Gi}
@@ -112,7 +112,7 @@ backup:
   keep: 7d
   # Lets a much shorter `keep` remove most of the backup. Set it for one run.
   confirmKeep: false
-  # A secret with AWS_ACCESS_KEY_ID and the other variables; see docs/backup.md.
+  # A secret with AWS_ACCESS_KEY_ID and the other variables; see docs/reference/backup.md.
   existingSecret: ""
   serviceAccountName: ""
   # For example a private CA, and AWS_CA_BUNDLE with its path.

@@ -296,6 +296,8 @@ fn dist() -> Vec<Job> {
 fn manual() -> Job {
     let job =
         on_program("long-manual", &format!("{LONG} --require-peers --io-threads 1 --only doc"));
-    let job = job.reads("crates/oxkeeper/tests/docs bin conf :(glob)docs/*.md :!docs/test*");
+    let job = job
+        .reads("crates/oxkeeper/tests/docs bin conf :(glob)docs/**/*.md")
+        .reads(":!docs/development/test* :!docs/development/benchmarks");
     Job { reads_pages: true, ..job }
 }

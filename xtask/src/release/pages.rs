@@ -10,11 +10,12 @@ use super::jobs::{self, Job, Tier};
 use super::quotes;
 use super::results::{self, Record, Results, Status};
 
-pub(super) const RESULTS: &str = "docs/test-results.md";
-pub(super) const FAILOVER: &str = "docs/benchmarks/failover.md";
-pub(super) const FEATURES: &str = "docs/benchmarks/features.md";
-const QUOTING: [&str; 2] = ["README.md", "docs/testing.md"];
-const GENERATED: &str = "<!-- Made by `cargo xtask docs` from docs/test-results.json. -->";
+pub(super) const RESULTS: &str = "docs/development/test-results.md";
+pub(super) const FAILOVER: &str = "docs/development/benchmarks/failover.md";
+pub(super) const FEATURES: &str = "docs/development/benchmarks/features.md";
+const QUOTING: [&str; 2] = ["README.md", "docs/development/testing.md"];
+const GENERATED: &str =
+    "<!-- Made by `cargo xtask docs` from docs/development/test-results.json. -->";
 
 pub fn write(root: &Path) -> Result<()> {
     let pages = pages(root)?;

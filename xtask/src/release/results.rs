@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::jobs::Job;
 
-const FILE: &str = "docs/test-results.json";
+const FILE: &str = "docs/development/test-results.json";
 
 /// By the name of the job.
 pub(super) type Results = BTreeMap<String, Record>;

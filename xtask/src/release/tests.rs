@@ -7,7 +7,7 @@ use super::inputs::git;
 use super::*;
 use crate::process::stdout_of;
 
-const README: &str = "It passes [0](docs/test-results.md#figures \"Tests\") tests.\n";
+const README: &str = "It passes [0](docs/development/test-results.md#figures \"Tests\") tests.\n";
 
 struct Checkout {
     folder: TempDir,
@@ -20,9 +20,13 @@ impl Checkout {
         let runner = Runner::new(folder.path().into(), folder.path().join("gate")).unwrap();
         let checkout = Checkout { folder, runner };
         checkout.git("init");
-        for name in
-            ["README.md", "docs/testing.md", "fuzz/Cargo.toml", "docs/benchmarks/x", "src/a"]
-        {
+        for name in [
+            "README.md",
+            "docs/development/testing.md",
+            "fuzz/Cargo.toml",
+            "docs/development/benchmarks/x",
+            "src/a",
+        ] {
             checkout.write(name, if name == "README.md" { README } else { "" });
         }
         checkout.commit();
@@ -144,7 +148,7 @@ fn quotes_and_pages_have_to_agree_with_the_results() {
     checkout.run("echo 1002003 passed");
     assert_eq!(checkout.read("README.md"), README.replace("[0]", "[1,002,003]"));
     assert_eq!(checkout.breaches(), "");
-    for page in ["README.md", "docs/testing.md", pages::RESULTS, pages::FAILOVER] {
+    for page in ["README.md", "docs/development/testing.md", pages::RESULTS, pages::FAILOVER] {
         checkout.write(page, README);
         assert!(checkout.breaches().contains(&format!("{page}:1: disagrees")));
     }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// The kinds of event. A newer server may have more, so an [`Event`] has the name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[allow(missing_docs, reason = "docs/incidents.md lists them")]
+#[allow(missing_docs, reason = "docs/reference/incidents.md lists them")]
 pub enum EventType {
     Start,
     Election,

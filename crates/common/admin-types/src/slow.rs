@@ -56,7 +56,7 @@ pub struct SlowRequest {
 /// The parts of a request's time, in their order.
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[allow(missing_docs, reason = "docs/incidents.md explains them")]
+#[allow(missing_docs, reason = "docs/guide/incidents.md explains them")]
 pub struct Stages {
     pub queue: f64,
     pub limit: f64,

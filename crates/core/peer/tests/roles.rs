@@ -1,4 +1,4 @@
-//! Compares the decisions about nodes with a plain model of `docs/access.md`.
+//! Compares the decisions about nodes with a plain model of `docs/reference/access.md`.
 
 use peer::auth::{Digest, Rules, Sasl};
 use proptest::prelude::*;

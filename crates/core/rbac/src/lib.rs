@@ -1,5 +1,5 @@
-//! Users and roles (`docs/access.md`): the stored [`Document`], the [`Table`] that servers look up,
-//! and password hashes. `peer::auth` makes the decisions.
+//! Users and roles (`docs/reference/access.md`): the stored [`Document`], the [`Table`] that
+//! servers look up, and password hashes. `peer::auth` makes the decisions.
 
 mod capability;
 mod document;

@@ -15,7 +15,7 @@ use admin_port::Rights;
 use proto::{Acl, ErrorCode, Id, perms};
 use site::{Login, Place, REMOTE_ADDRESS, Setup, Site, own, set_acl};
 
-/// The rule of `docs/security.md#administrators`, for each setup.
+/// The rule of `docs/reference/security.md#administrators`, for each setup.
 fn is_administrator(setup: Setup, login: Login, place: Place) -> bool {
     let is_super = login == Login::Super;
     match setup {

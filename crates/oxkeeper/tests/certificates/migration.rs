@@ -1,4 +1,4 @@
-//! The procedure of docs/tls.md that takes a running ensemble to TLS.
+//! The procedure of docs/guide/tls.md that takes a running ensemble to TLS.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};

@@ -1,9 +1,9 @@
 //! Checks the relative links of the manual: each names a file, and a heading in it.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use super::{checkout, markdown_files};
+use super::{checkout, markdown_files, markdown_files_below};
 
 /// The lines outside fenced blocks.
 fn prose(path: &Path) -> Vec<String> {
@@ -31,10 +31,10 @@ fn resolves(page: &Path, link: &str) -> bool {
 
 #[test]
 fn every_link_resolves() {
-    let pages: [Vec<PathBuf>; 3] =
-        ["", "docs", "docs/benchmarks"].map(|dir| markdown_files(&checkout().join(dir)));
+    let mut pages = markdown_files(&checkout());
+    pages.extend(markdown_files_below(&checkout().join("docs")));
     let mut broken = Vec::new();
-    for page in pages.iter().flatten() {
+    for page in &pages {
         let text = prose(page).join("\n");
         let links = text.split("](").skip(1).filter_map(|rest| rest.split([')', ' ']).next());
         for link in links.filter(|link| !link.contains("://") && !resolves(page, link)) {

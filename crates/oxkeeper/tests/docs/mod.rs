@@ -1,11 +1,11 @@
-//! Runs the commands in `docs/*.md` and compares their output with what the pages show.
+//! Runs the commands of all pages below `docs/` and compares their output with what they show.
 //!
 //! On a page that has any such comment, every `sh` and `console` block needs one:
 //!
 //! ```text
-//! <!-- run: NAME -->            in this page's sandbox NAME, after its earlier blocks
-//! <!-- run: PAGE.md#NAME -->    in another page's sandbox, after that page's blocks
-//! <!-- not run: REASON -->      the block needs something that a test does not have
+//! <!-- run: NAME -->              in this page's sandbox NAME, after its earlier blocks
+//! <!-- run: DIR/PAGE.md#NAME -->  in another page's sandbox, after that page's blocks
+//! <!-- not run: REASON -->        the block needs something that a test does not have
 //! ```
 //!
 //! `run` takes options, separated by semicolons: `on zk1 zk2` names the hosts. When a host is first
@@ -47,13 +47,26 @@ fn markdown_files(dir: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// The text of each page in `docs/`, by file name.
+/// The pages in `dir` and in all folders below it.
+fn markdown_files_below(dir: &Path) -> Vec<PathBuf> {
+    let mut paths = markdown_files(dir);
+    for entry in fs::read_dir(dir).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            paths.extend(markdown_files_below(&path));
+        }
+    }
+    paths
+}
+
+/// The text of each page, by its path below `docs/`.
 fn pages() -> BTreeMap<String, String> {
+    let docs = checkout().join("docs");
     let read = |path: PathBuf| {
-        let name = path.file_name().unwrap().to_string_lossy().into_owned();
+        let name = path.strip_prefix(&docs).unwrap().to_string_lossy().into_owned();
         (name, fs::read_to_string(path).unwrap())
     };
-    markdown_files(&checkout().join("docs")).into_iter().map(read).collect()
+    markdown_files_below(&docs).into_iter().map(read).collect()
 }
 
 /// The blocks of each sandbox in their order, longest sandbox first.
@@ -120,7 +133,14 @@ fn commands_print_what_the_pages_show() {
 fn translations_show_the_same_commands_and_output() {
     let pages = pages();
     let blocks = |name: &str| page::fenced(&pages[name]).into_iter().map(|block| block.text);
-    for topic in ["install", "migrate", "ensembles", "troubleshooting"] {
+    for topic in [
+        "guide/install",
+        "guide/migrate",
+        "guide/ensembles",
+        "guide/members",
+        "guide/troubleshooting",
+        "reference/ensembles",
+    ] {
         let (english, chinese) = (format!("{topic}.md"), format!("{topic}.zh.md"));
         for (original, translated) in blocks(&english).zip(blocks(&chinese)) {
             assert_eq!(original, translated, "docs/{chinese}");

@@ -112,7 +112,7 @@ fn pseudo_distributed() {
     assert_line(&run.notes(), &["election port 3881 is taken", "myid"]);
 }
 
-/// The steps of docs/ensembles.md: clients can write after each of them.
+/// The steps of docs/guide/ensembles.md: clients can write after each of them.
 fn a_dead_server_is_replaced() {
     let Some([zk1, zk2, zk3, zk4]) = cluster() else { return };
     [&zk1, &zk2, &zk3].into_iter().for_each(|host| drop(host.start()));

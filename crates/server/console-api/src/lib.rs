@@ -1,5 +1,5 @@
-//! The routes of the JSON API that act as a client (`docs/api.md`). They run on the admin thread,
-//! behind the server's guards, and call the code of the commands.
+//! The routes of the JSON API that act as a client (`docs/reference/api.md`). They run on the admin
+//! thread, behind the server's guards, and call the code of the commands.
 //!
 //! Invariant: nodes are read and written only through the caller's own client session
 //! ([`sessions`]), so no rule of the client port is repeated here. The server only tells where

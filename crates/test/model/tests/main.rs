@@ -1,4 +1,4 @@
-//! Exhaustive models of the protocol core; `docs/model.md` says what they explore.
+//! Exhaustive models of the protocol core; `docs/development/model.md` says what they explore.
 
 mod network;
 mod repair;

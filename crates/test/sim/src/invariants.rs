@@ -1,4 +1,4 @@
-//! What must always be true. `docs/simulator.md` lists the rules.
+//! What must always be true. `docs/development/simulator.md` lists the rules.
 
 use std::collections::BTreeMap;
 

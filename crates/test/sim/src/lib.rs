@@ -3,7 +3,7 @@
 //! The servers are the product's own core: [`peer::Peer`] over [`tree::DataTree`] and [`zab`].
 //! Network, disks, clocks, crashes and clients are made here from one random stream. Same seed,
 //! same trace. Checkers look at states, disks and client histories from outside, and know nothing
-//! of how it came about; `docs/simulator.md` lists their rules.
+//! of how it came about; `docs/development/simulator.md` lists their rules.
 //!
 //! Start at [`run()`]; `cargo xtask sim --help` runs many seeds or shows one. [`play()`] runs a
 //! scripted schedule instead, step by step, to reproduce a past bug.

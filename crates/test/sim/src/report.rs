@@ -33,7 +33,7 @@ pub struct Report {
     pub trace: Vec<String>,
 }
 
-/// A rule that was broken; `docs/simulator.md` lists the rules.
+/// A rule that was broken; `docs/development/simulator.md` lists the rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
     /// The rule.

@@ -1,5 +1,5 @@
 //! Bugs of the past, as schedules: how each came about, and that it does not here. The texts are in
-//! `schedules/`; `docs/known-bugs.md` has a row for every bug.
+//! `schedules/`; `docs/development/regressions.md` has a row for every bug.
 #![cfg(not(feature = "planted"))]
 
 use std::collections::BTreeSet;
@@ -35,7 +35,7 @@ fn is_test(test: &str) -> bool {
 
 #[test]
 fn every_known_bug_has_a_test() {
-    let page = read("docs/known-bugs.md");
+    let page = read("docs/development/regressions.md");
     let is_row = |line: &&str| line.starts_with("| ") && !line.contains("shown by");
     let rows: Vec<_> = page.lines().filter(is_row).filter(|row| !row.contains("---")).collect();
     assert!(rows.len() > 50, "the tables are read");
@@ -50,7 +50,10 @@ fn every_known_bug_has_a_test() {
         }
     }
     let unnamed: Vec<_> = NAMES.iter().filter(|name| !named.contains(*name)).collect();
-    assert!(unnamed.is_empty(), "docs/known-bugs.md does not say what these show: {unnamed:?}");
+    assert!(
+        unnamed.is_empty(),
+        "docs/development/regressions.md does not say what these show: {unnamed:?}"
+    );
 }
 
 #[test]

@@ -51,7 +51,8 @@ impl Random {
     }
 }
 
-/// How our verdict may differ from Java's. `docs/differences.md` has a paragraph for each.
+/// How our verdict may differ from Java's. `docs/reference/differences.md` has a paragraph for
+/// each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Allowed {
     Nothing,

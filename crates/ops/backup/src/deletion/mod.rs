@@ -1,7 +1,7 @@
 //! Lists the deletions at or below a path, and chooses the one that `undelete` undoes.
 //!
 //! The log has no recursive delete, only the single deletes and multis that a client made of it.
-//! [`finder`] groups them. Both rules are stated in `docs/backup.md`.
+//! [`finder`] groups them. Both rules are stated in `docs/reference/backup.md`.
 
 mod finder;
 #[cfg(test)]

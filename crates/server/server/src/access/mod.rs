@@ -1,5 +1,5 @@
 //! Who may administer the server, on the client port and the admin port alike
-//! (`docs/security.md#administrators`).
+//! (`docs/reference/security.md#administrators`).
 //!
 //! | module | job |
 //! | --- | --- |

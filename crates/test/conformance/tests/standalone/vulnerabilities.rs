@@ -1,4 +1,5 @@
-//! Vulnerabilities of Apache ZooKeeper that show only in a whole process; see `docs/known-bugs.md`.
+//! Vulnerabilities of Apache ZooKeeper that show only in a whole process; see
+//! `docs/development/regressions.md`.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};

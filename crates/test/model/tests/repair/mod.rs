@@ -1,4 +1,4 @@
-//! The rules of `docs/repair.md`, on the real `Member`.
+//! The rules of `docs/reference/repair.md`, on the real `Member`.
 
 mod actions;
 mod disk;

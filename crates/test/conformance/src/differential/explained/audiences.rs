@@ -152,7 +152,7 @@ const SERVERS: &[Entry] = &[
     ),
     (
         "The transaction log names the writer",
-        "A transaction has its client's [address and user](incidents.md#who-changed-it) behind \
+        "A transaction has its client's [address and user](../guide/incidents.md#who-changed-it) behind \
          the part that Java reads. `oxkeeper.recordWriters=false` leaves them out.",
     ),
     (
@@ -169,14 +169,14 @@ const ENSEMBLES: &[Entry] = &[
     ),
     (
         "A stopping leader hands over",
-        "On SIGTERM it [transfers the leadership](ensembles.md#move-the-leader) if the other \
+        "On SIGTERM it [transfers the leadership](../guide/ensembles.md#move-the-leader) if the other \
          servers support that. Java's exit causes an election.",
     ),
     (
         "A damaged member repairs itself",
         "Java refuses to start, or misses the damage and votes with what is left. An Oxkeeper \
          member starts, abstains and [takes the leader's \
-         history](troubleshooting.md#damaged-data-in-an-ensemble). So does one whose digest a \
+         history](../guide/troubleshooting.md#damaged-data-in-an-ensemble). So does one whose digest a \
          quorum contradicts, where Java only reports the mismatch. Apache's \
          `ZkDatabaseCorruptionTest.testCorruption` is excluded for this.",
     ),
@@ -292,8 +292,8 @@ const ADMIN_SERVER: &[Entry] = &[
     (
         "Callers are limited",
         "Connections, commands and memory are [shared by \
-         address](monitoring.md#limits-of-the-admin-port), and a request that does not fit gets \
-         429. Changes that a page of another site requests through a [browser](api.md#browsers) \
+         address](limits.md#admin-port), and a request that does not fit gets \
+         429. Changes that a page of another site requests through a [browser](admin-port.md#browsers) \
          are refused.",
     ),
     (
@@ -337,20 +337,20 @@ const MONITORING: &[Entry] = &[
     (
         "There is no JMX",
         "Nor are there `jvm_*` metrics. Oxkeeper serves [the port of the JMX \
-         exporter](monitoring.md#dashboards-built-on-jmx) with ZooKeeper's beans. Apache's \
+         exporter](metrics.md#dashboards-built-on-jmx) with ZooKeeper's beans. Apache's \
          `ReconfigTest.testJMXBeanAfterRemoveAddOne` and `testJMXBeanAfterRoleChange` are \
          excluded for this.",
     ),
     (
         "Log lines and audit records can be dropped",
         "Java waits for a blocked log output, and clients wait with it. Oxkeeper queues 8 MiB of \
-         each, and then [drops them and marks the gap](monitoring.md#blocked-output). Alert on \
+         each, and then [drops them and marks the gap](logs.md#blocked-output). Alert on \
          `zk_audit_records_dropped`. `kill -9` loses what is queued.",
     ),
     (
         "Log messages and their configuration",
         "Many messages are worded differently, so check alerts that match them. Of `logback.xml` \
-         and `log4j.properties`, only [files, levels and rotation by size](monitoring.md#logs) \
+         and `log4j.properties`, only [files, levels and rotation by size](logs.md) \
          apply.",
     ),
     (
@@ -362,8 +362,9 @@ const MONITORING: &[Entry] = &[
         "Metrics without a counterpart",
         "All of Java's keys exist. Those for components that Oxkeeper lacks stay at zero: the \
          session queues and thread pool of the commit processor, the response and dead-watcher \
-         caches, Netty's buffers, JVM pauses and observer masters. \
-         [Monitoring](monitoring.md#prometheus) lists the additional metrics.",
+         caches, Netty's buffers and JVM pauses. The `om_*` timings of observer masters are not \
+         measured either. \
+         [Metrics](metrics.md) lists the additional metrics.",
     ),
     (
         "Timing metrics of batched stages",

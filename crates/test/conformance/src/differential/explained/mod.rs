@@ -154,11 +154,11 @@ const INTRODUCTION: &str = "\
 
 This page lists every intended difference from Apache ZooKeeper 3.9.6, by who is affected. Any other
 difference is a bug. Optional features are described on their own pages, and Apache's defects that
-Oxkeeper does not have under [known bugs](known-bugs.md).
+Oxkeeper does not have under [regression tests](../development/regressions.md).
 
 ## All clients
 
-The [differential test](testing.md#differential-test) allows these differences in the protocol.
+The [differential test](../development/testing.md#differential-test) allows these differences in the protocol.
 ";
 
 const AVOIDED_INTRODUCTION: &str = "
@@ -168,7 +168,7 @@ The differential test does not send these requests, because Java's reply is nond
 does not survive them.
 ";
 
-/// All lists as the document `docs/differences.md`.
+/// All lists as the document `docs/reference/differences.md`.
 pub fn markdown() -> String {
     let entry = |name: &str, reason: &str| format!("\n**{name}.** {reason}\n");
     let mut out = INTRODUCTION.to_owned();
