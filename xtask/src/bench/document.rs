@@ -10,13 +10,13 @@ use super::load::Numbers;
 use super::ratio::Ratio;
 use super::stream::{BusyStream, Stream};
 
-/// Writes both files below `docs/benchmarks`.
+/// Writes both files below `docs/development/benchmarks`.
 pub fn write(results: &Results, text: &str, name: &str) -> Result<()> {
-    let folder = workspace_root().join("docs").join("benchmarks");
+    let folder = workspace_root().join("docs/development/benchmarks");
     fs::create_dir_all(&folder)?;
     fs::write(folder.join(format!("{name}.json")), serde_json::to_string_pretty(results)? + "\n")?;
     fs::write(folder.join(format!("{name}.md")), text)?;
-    eprintln!("written: docs/benchmarks/{name}.md and .json");
+    eprintln!("written: docs/development/benchmarks/{name}.md and .json");
     Ok(())
 }
 
@@ -30,7 +30,11 @@ pub fn markdown(results: &Results) -> String {
 
 fn put(out: &mut String, results: &Results) -> std::fmt::Result {
     let [other, ours] = &results.servers;
-    writeln!(out, "# {ours} against {other}\n")?;
+    if results.members > 1 {
+        writeln!(out, "# Benchmark of {} servers\n", results.members)?;
+    } else {
+        writeln!(out, "# Benchmark of one server\n")?;
+    }
     writeln!(out, "`{}`\n", results.command)?;
     if results.members > 1 {
         let purged = "After each run under load, old logs are purged on both sides.";
@@ -123,11 +127,13 @@ fn put_busy_stream(out: &mut String, run: &BusyStream) -> std::fmt::Result {
 fn put_recovery(out: &mut String, results: &Results) -> std::fmt::Result {
     let [other, ours] = &results.servers;
     let Some([a, b]) = &results.recovery else { return Ok(()) };
-    writeln!(out, "\n## When a server goes\n")?;
+    writeln!(out, "\n## Reconnecting and catching up\n")?;
     writeln!(
         out,
-        "How long clients of the other servers could not write, median and worst of {}; and how \
-         long a server takes from its start until it has what it missed.\n",
+        "The first two rows show how soon the servers accept writes again, as median and worst of \
+         {}. Their client is the test kit's, which tries to open a new session every 2 ms. \
+         [Failover](failover.md) has the pause that Apache's Java client sees. The other rows show \
+         how long a server takes from its start until it has what it missed.\n",
         a.leader_killed_ms.len()
     )?;
     writeln!(out, "| what | {other} | {ours} |\n| --- | --: | --: |")?;

@@ -52,7 +52,8 @@ pub struct Args {
     /// Build the program without profile-guided optimization.
     #[arg(long, alias = "untrained")]
     no_pgo: bool,
-    /// Name of the files below docs/benchmarks; by default it describes what was compared.
+    /// Name of the files below docs/development/benchmarks; by default it describes what was
+    /// compared.
     #[arg(long)]
     name: Option<String>,
     /// Only cases whose name contains this, such as `get` or `32x16`.
@@ -178,7 +179,7 @@ pub struct Results {
 }
 
 /// Measures the program of the distribution, or the one in `OXKEEPER_BIN`, and writes
-/// `docs/benchmarks/NAME.{json,md}`.
+/// `docs/development/benchmarks/NAME.{json,md}`.
 pub fn run(args: &Args) -> Result<ExitCode> {
     let sides = args.sides()?;
     let [other, ours] = &sides;

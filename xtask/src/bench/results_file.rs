@@ -1,4 +1,4 @@
-//! The files of a page in `docs/benchmarks` whose results are merged over several runs.
+//! The files of a page in `docs/development/benchmarks` whose results are merged over several runs.
 
 use std::path::PathBuf;
 use std::{fs, io};
@@ -24,5 +24,5 @@ pub fn write(name: &str, results: &impl Serialize, markdown: &str) -> Result<()>
 }
 
 pub fn path(name: &str, extension: &str) -> PathBuf {
-    workspace_root().join("docs").join("benchmarks").join(format!("{name}.{extension}"))
+    workspace_root().join("docs/development/benchmarks").join(format!("{name}.{extension}"))
 }

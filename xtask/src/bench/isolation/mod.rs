@@ -1,5 +1,5 @@
 //! `cargo xtask bench --isolation`: how long one client, or one large task, makes another client
-//! wait. `docs/benchmarks/README.md` describes each row.
+//! wait. `docs/development/benchmarks/README.md` describes each row.
 
 mod connections;
 mod large_tree;
@@ -84,7 +84,8 @@ impl Run<'_> {
     }
 }
 
-/// Measures the selected rows, and merges them into `docs/benchmarks/NAME.{json,md}` one by one.
+/// Measures the selected rows, and merges them into `docs/development/benchmarks/NAME.{json,md}`
+/// one by one.
 pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
     let Args { rows, side, scale, .. } = &args.isolation;
     let scale = scale.unwrap_or(if args.quick { QUICK_SCALE } else { 1.0 });
@@ -121,7 +122,7 @@ pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
     }
     println!("{}", report.markdown());
     if let Some(name) = name {
-        eprintln!("written: docs/benchmarks/{name}.md and .json");
+        eprintln!("written: docs/development/benchmarks/{name}.md and .json");
     }
     ensure!(failed.is_empty(), "Oxkeeper failed in the rows {failed:?}");
     Ok(())

@@ -1,5 +1,5 @@
 //! `cargo xtask bench --workloads`: the work of real sites, beside Java, etcd and the machine's
-//! limits. `docs/benchmarks/README.md` has the method.
+//! limits. `docs/development/benchmarks/README.md` has the method.
 
 mod cases;
 mod chart;
@@ -52,7 +52,7 @@ struct Run<'a> {
     duration: Duration,
 }
 
-/// Merges each row into `docs/benchmarks/NAME.{json,md}` as soon as it is measured.
+/// Merges each row into `docs/development/benchmarks/NAME.{json,md}` as soon as it is measured.
 pub fn run(args: &super::Args, sides: &[Side; 2]) -> Result<()> {
     let wanted = &args.workloads.setups;
     let setups = if wanted.is_empty() { Setup::value_variants() } else { wanted };

@@ -83,7 +83,10 @@ impl Page {
     }
 
     pub fn markdown(&self, name: &str) -> String {
-        let mut out = "# Workloads\n\nRates are operations a second. [The method](README.md#workloads) explains the columns.\n".to_owned();
+        let mut out = "# Workloads\n\nRates are operations a second. Those of etcd, the echo \
+             server and the synced writes are multiples of Oxkeeper's in the same run. \
+             [The method](README.md#workloads) explains the columns.\n"
+            .to_owned();
         let mut runs: Vec<&str> = Vec::new();
         // Writing to a string cannot fail.
         for (setup, rows) in &self.0 {
@@ -125,16 +128,45 @@ fn cells(setup: Setup, case: &Case, row: &Row) -> [String; 10] {
     let p99 = |it: &Point| {
         format!("{}{:.1}", if it.unanswered > 0 { "over " } else { "" }, it.p99_us / 1000.0)
     };
+    let mut other_rate = rate(other.ops_per_second);
+    let mut our_rate = rate(ours.ops_per_second);
+    let mut ratio =
+        Ratio::of(other.runs.iter().copied().zip(ours.runs.iter().copied())).to_string();
+    let mut p99s = Vec::from_iter(points.map(p99)).join("; ");
+    if let Some(page) = page_with_longer_runs(setup, case)
+        && row.servers[0].name == "java"
+    {
+        other_rate.clear();
+        our_rate.clear();
+        ratio = format!("[longer runs]({page})");
+    }
+    // With this delay a burst outlasts a run, so one server may only read and the other only write.
+    if setup == Setup::Delay10 && case.name == "kafka" {
+        ratio.clear();
+        p99s.clear();
+    }
+    // The disk sets no meaningful bound for a load that hardly writes.
+    let writes_much = case.writes.is_some_and(|(share, _)| share >= 0.5);
+    let relative = |rate: f64| format!("{:.2}", rate / ours.ops_per_second);
     [
         format!("{} {}", case.name, row.load),
-        rate(other.ops_per_second),
-        rate(ours.ops_per_second),
-        Ratio::of(other.runs.iter().copied().zip(ours.runs.iter().copied())).to_string(),
+        other_rate,
+        our_rate,
+        ratio,
         target.map(|it| it.to_string()).unwrap_or_default(),
-        Vec::from_iter(points.map(p99)).join("; "),
-        row.etcd.map(rate).unwrap_or_default(),
-        rate(row.echo),
-        row.synced_writes.map(rate).unwrap_or_default(),
+        p99s,
+        row.etcd.map(relative).unwrap_or_default(),
+        relative(row.echo),
+        row.synced_writes.filter(|_| writes_much).map(relative).unwrap_or_default(),
         format!("{}; {}", other.errors, ours.errors),
     ]
+}
+
+/// The page that already compares this case with Java. The manual gives each figure only once.
+fn page_with_longer_runs(setup: Setup, case: &Case) -> Option<&'static str> {
+    match (setup, case.name) {
+        (Setup::One, "get" | "set" | "create" | "single set") => Some("against-java.md"),
+        (Setup::Three, "single set") => Some("against-java-3-servers.md"),
+        _ => None,
+    }
 }
