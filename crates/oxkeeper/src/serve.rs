@@ -230,7 +230,7 @@ fn start(
         // The receiver is gone during shutdown.
         let _ = report.send(failure);
     };
-    let start_admin = |server: &_| AdminServer::start_with_api(server, console_api::routes());
+    let start_admin = |server: &_| AdminServer::start_with_api(server, admin::api::routes());
     let server = Server::start(config, version(), start_admin, on_failure).map_err(|error| {
         if is_audited {
             server::audit_failed_start();

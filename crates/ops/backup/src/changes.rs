@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use history::Position;
 use history::json::{self, Extras};
+use ops::{Failure, Moment};
 use peer::changes::{Change, Nodes, Restriction, resolve};
 use proto::path::is_within;
-use ops::{Failure, Moment};
 use proto::{SessionId, StatPersisted, Zxid};
 
 use crate::error::{Result, refuse};

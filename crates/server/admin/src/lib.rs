@@ -18,8 +18,9 @@
 //! | `/sessions/...` | `sessions`: lists sessions, and closes one |
 //! | any, on the port of `-javaagent` | `jmx`: the page of the JMX exporter |
 //! | `/backup/...` | `backup`: snapshots and transactions for `oxkeeper backup` and `undelete` |
-//! | `/`, `/console/`, `/api/...` | `console`: the web console and its API |
+//! | `/`, `/console/`, `/api/...` | `console`: the web console; `api`: its routes that act as a client |
 
+pub mod api;
 mod authorization;
 mod backup;
 mod changes;

@@ -3,6 +3,7 @@
 mod admin;
 mod admin_ensemble;
 mod admin_like_java;
+mod api;
 #[path = "../../server/tests/common/mod.rs"]
 mod common;
 mod feed;

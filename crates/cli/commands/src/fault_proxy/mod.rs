@@ -112,7 +112,12 @@ impl Backend {
             // The receiver is gone during shutdown.
             let _ = report.send(Some(failure.to_string()));
         };
-        let server = Server::start(self.config.clone(), self.version.clone(), admin::AdminServer::start, on_failure);
+        let server = Server::start(
+            self.config.clone(),
+            self.version.clone(),
+            admin::AdminServer::start,
+            on_failure,
+        );
         self.server = Some(server.map_err(io::Error::other)?);
         Ok(())
     }

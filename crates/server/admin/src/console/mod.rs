@@ -1,7 +1,7 @@
 //! The web console: its files at `/console/`, and the JSON API at `/api/`
 //! (`docs/reference/api.md`).
 //!
-//! This module has the guards and the routes that need the server's own state. The program adds
+//! This module has the guards and the routes that need the server's own state. `api` has
 //! those that act as a client; they get an [`Access`] with each request.
 
 mod assets;

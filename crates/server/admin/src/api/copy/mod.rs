@@ -1,0 +1,55 @@
+//! `POST /api/copy` and `POST /api/move`
+
+mod plan;
+mod transaction;
+mod writer;
+
+use std::sync::Arc;
+
+use axum::extract::Query;
+use recipes::Parents;
+use serde::Deserialize;
+use serde_json::json;
+
+use self::plan::{Action, Plan};
+use self::writer::Writer;
+use crate::api::error::Result;
+use crate::api::jobs::to_completion;
+use crate::api::memory::parents_bytes;
+use crate::api::request::{Caller, NodePath};
+use crate::json_response;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Parameters {
+    path: NodePath,
+    to: NodePath,
+    #[serde(default)]
+    dry_run: bool,
+}
+
+pub(crate) async fn copy_subtree(caller: Caller, Query(query): Query<Parameters>) -> Result {
+    to_completion(run(Arc::new(caller), query, Action::Copy)).await
+}
+
+pub(crate) async fn move_subtree(caller: Caller, Query(query): Query<Parameters>) -> Result {
+    to_completion(run(Arc::new(caller), query, Action::Move)).await
+}
+
+async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
+    let Parameters { path, to, dry_run } = query;
+    let plan = Plan::new(&caller, &path, &to, action).await?;
+    let mut writer = Writer::new(&caller, &plan)?;
+    let _memory = caller.memory.reserve(parents_bytes(&to))?;
+    if !dry_run {
+        let parents = Parents::create(&caller.client, &to, &plan.top().acl).await?;
+        let written = writer.write().await;
+        written.and(parents.finish().await).map_err(|error| writer.failure(error))?;
+    }
+    Ok(json_response(&json!({
+        "nodes": plan.nodes.len(),
+        "ephemerals": plan.ephemerals,
+        "warnings": plan.warnings,
+        "dry_run": dry_run,
+    })))
+}

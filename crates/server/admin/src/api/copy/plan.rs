@@ -1,0 +1,235 @@
+//! Reads the source of a copy or move, and refuses what is known to fail before anything is written.
+
+use std::sync::Arc;
+
+use axum::http::StatusCode;
+use client::{Acl, AclList, ErrorCode, Stat, perms};
+use history::{Reservation, acl_bytes};
+use ops::subtree::path::{is_within, join, parent};
+use ops::subtree::sequence::{self, DEFAULT_LIMIT, PLACEHOLDER};
+use ops::subtree::{Kind, Record};
+
+use crate::api::error::{Error, Result};
+use crate::api::export::Export;
+use crate::api::request::Caller;
+
+const NODES_MAX: usize = 100_000;
+const BYTES_MAX: usize = 128 << 20;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Action {
+    Copy,
+    Move,
+}
+
+pub(super) struct Plan {
+    pub action: Action,
+    /// Parents first, without ephemerals, and never empty.
+    pub nodes: Vec<Node>,
+    pub ephemerals: usize,
+    pub warnings: Vec<String>,
+    memory: Reservation,
+}
+
+pub(super) struct Node {
+    pub source: String,
+    pub target: String,
+    pub data: Option<Vec<u8>>,
+    pub acl: AclList,
+    pub stat: Stat,
+    /// What the sequence counter of the target lacks when its children have been created.
+    pub steps: usize,
+}
+
+impl Plan {
+    pub async fn new(caller: &Arc<Caller>, from: &str, to: &str, action: Action) -> Result<Self> {
+        check_paths(caller, from, to).await?;
+        let memory = caller.memory.empty();
+        let mut plan =
+            Plan { action, nodes: Vec::new(), ephemerals: 0, warnings: Vec::new(), memory };
+        plan.read(caller, from, to).await?;
+        plan.limit_steps(caller)?;
+        let moved_from = (action == Action::Move).then_some(from);
+        let bytes = plan.nodes.iter().map(Node::data_len).sum();
+        if let Some(top) = caller.access.exceeded_quota(moved_from, to, plan.nodes.len(), bytes) {
+            let text = format!(
+                "{from} does not fit into the quota of {top}. Nothing was changed; raise the quota, or choose another path"
+            );
+            return Err(Error::new(StatusCode::TOO_MANY_REQUESTS, text).with("path", top));
+        }
+        let quota = format!("/zookeeper/quota{from}");
+        if action == Action::Move && matches!(caller.client.exists(&quota).await, Ok(Some(_))) {
+            plan.warnings.push(format!("quotas at or below {from} do not move; set them for {to}"));
+        }
+        Ok(plan)
+    }
+
+    pub fn top(&self) -> &Node {
+        &self.nodes[0]
+    }
+
+    async fn read(&mut self, caller: &Arc<Caller>, from: &str, to: &str) -> Result<()> {
+        let mut export = Export::new(caller.clone(), from);
+        let mut ancestors = Vec::<usize>::new();
+        let mut bytes = 0;
+        while let Some((record, stat, _memory)) = export.next_node().await? {
+            if record.kind == Kind::Ephemeral {
+                self.leave_out(&record.path_below(from))?;
+                continue;
+            }
+            caller.check_size(&record.path_below(to), record.data.as_deref(), &record.acl)?;
+            let node = Node::new(record, stat, from, to)?;
+            self.check_access(caller, &node)?;
+            bytes += node.memory_bytes();
+            check_limits(from, self.nodes.len() + 1, bytes)?;
+            self.memory.cover(bytes)?;
+            while ancestors.pop_if(|at| self.nodes[*at].source != node.source_parent()).is_some() {}
+            if let Some(&at) = ancestors.last() {
+                self.nodes[at].steps = self.nodes[at].steps.saturating_sub(1);
+            }
+            ancestors.push(self.nodes.len());
+            self.nodes.push(node);
+        }
+        Ok(())
+    }
+
+    fn leave_out(&mut self, ephemeral: &str) -> Result<()> {
+        let advice = match self.action {
+            _ if self.nodes.is_empty() => "create a node with its data instead",
+            Action::Move => "stop its client first, or make a copy, which leaves it out",
+            Action::Copy => {
+                self.ephemerals += 1;
+                return Ok(());
+            }
+        };
+        let text = format!("{ephemeral} is ephemeral and belongs to its session; {advice}");
+        Err(Error::new(StatusCode::CONFLICT, text).with("path", ephemeral))
+    }
+
+    fn check_access(&mut self, caller: &Caller, node: &Node) -> Result<()> {
+        let Node { source, target, .. } = node;
+        let above = node.source_parent();
+        let require = |path: &str, acl_of: &str, wanted, need: &str| {
+            let is_allowed = caller.access.would_allow(path, acl_of, wanted);
+            if is_allowed { Ok(()) } else { Err(Error::lacks_permission(path, need)) }
+        };
+        // Nobody could use a copy that has the mask in place of the hash.
+        let is_masked =
+            |entry: &Acl| entry.id.scheme() == "digest" && entry.id.text().ends_with(":x");
+        if node.acl.entries().iter().any(is_masked) {
+            require(source, source, perms::ADMIN, "reading the digests of its ACL needs ADMIN")?;
+        }
+        let acl_of = if self.nodes.is_empty() { target } else { above };
+        require(target, acl_of, perms::CREATE, "creating it needs CREATE on its parent")?;
+        if self.action == Action::Move {
+            for wanted in [perms::READ, perms::CREATE, perms::DELETE] {
+                require(above, above, wanted, "moving its children needs READ, CREATE and DELETE")?;
+            }
+            require(source, above, perms::DELETE, "deleting it needs DELETE")?;
+        }
+        if self.warnings.is_empty() && caller.access.leaves_protection(source, target) {
+            self.warnings.push(format!(
+                "the grants that protect {source} do not apply to {target}, so others may get \
+                 access; check the roles for that path"
+            ));
+        }
+        Ok(())
+    }
+
+    /// A copy leaves out the counters that it cannot restore. A move would lose them.
+    fn limit_steps(&mut self, caller: &Caller) -> Result<()> {
+        let mut left = DEFAULT_LIMIT as usize;
+        let mut first = None;
+        let mut count = 0;
+        for node in self.nodes.iter_mut().filter(|node| node.steps > 0) {
+            let may = |wanted| caller.access.would_allow(&node.target, &node.source, wanted);
+            let reason = if !may(perms::CREATE) || !may(perms::DELETE) {
+                "that needs CREATE and DELETE on it".to_owned()
+            } else if node.steps > left {
+                format!("all counters together are advanced by at most {DEFAULT_LIMIT}")
+            } else {
+                left -= node.steps;
+                continue;
+            };
+            node.steps = 0;
+            count += 1;
+            first.get_or_insert((node.source.as_str(), reason));
+        }
+        let Some((path, reason)) = first else { return Ok(()) };
+        let others = if count > 1 { format!(" and of {} more", count - 1) } else { String::new() };
+        let text = format!(
+            "the sequence counter of {path}{others} cannot be kept, so new sequential children \
+             may repeat numbers: {reason}"
+        );
+        if self.action == Action::Move {
+            let text = format!("{text}. To accept that, copy the subtree and then delete it");
+            return Err(Error::new(StatusCode::CONFLICT, text).with("path", path));
+        }
+        self.warnings.push(text);
+        Ok(())
+    }
+}
+
+impl Node {
+    fn new(record: Record, stat: Stat, from: &str, to: &str) -> Result<Self> {
+        let source = record.path_below(from);
+        let target = record.path_below(to);
+        let invalid = || client::Error::new(ErrorCode::InvalidAcl).at(&source);
+        let acl = record.acl_list().ok_or_else(invalid)?;
+        let steps = sequence::counter(&stat).unsigned_abs() as usize;
+        Ok(Node { source, target, data: record.data, acl, stat, steps })
+    }
+
+    pub fn source_parent(&self) -> &str {
+        parent(&self.source).unwrap_or("/")
+    }
+
+    pub fn placeholder(&self) -> String {
+        join(&self.target, PLACEHOLDER)
+    }
+
+    pub fn data_len(&self) -> usize {
+        self.data.as_ref().map_or(0, Vec::len)
+    }
+
+    /// In a vector that may be half empty.
+    fn memory_bytes(&self) -> usize {
+        let paths = self.source.capacity() + self.target.capacity();
+        2 * size_of::<Node>() + paths + self.data_len() + acl_bytes(&self.acl)
+    }
+}
+
+async fn check_paths(caller: &Caller, from: &str, to: &str) -> Result<()> {
+    if let Some(own) = [from, to].into_iter().find(|path| is_within(path, "/zookeeper")) {
+        let text = format!("{own} belongs to the server; choose a path outside /zookeeper");
+        return Err(Error::bad_request(text).with("path", own));
+    }
+    if to != from && is_within(to, from) {
+        let text = format!("{to} lies inside {from}; choose a new path outside it");
+        return Err(Error::bad_request(text).with("path", to));
+    }
+    let client = &caller.client;
+    client.sync(from).await?;
+    check_limits(from, client.all_children_number(from).await?.unsigned_abs() as usize + 1, 0)?;
+    if client.exists(to).await?.is_some() {
+        let error = client::Error::new(ErrorCode::NodeExists).at(to);
+        return Err(error.because("give the full new path, which must not exist").into());
+    }
+    if let Ok(Some(stat)) = client.exists(parent(to).unwrap_or("/")).await
+        && crate::api::node::ephemeral_owner(&stat).is_some()
+    {
+        return Err(client::Error::new(ErrorCode::NoChildrenForEphemerals).at(to).into());
+    }
+    Ok(())
+}
+
+fn check_limits(top: &str, nodes: usize, bytes: usize) -> Result<()> {
+    if nodes <= NODES_MAX && bytes <= BYTES_MAX {
+        return Ok(());
+    }
+    let text = format!(
+        "{top} has more than {NODES_MAX} nodes or {} MiB; use `oxkeeper cli export` and `import`",
+        BYTES_MAX >> 20
+    );
+    Err(Error::new(StatusCode::PAYLOAD_TOO_LARGE, text).with("path", top))
+}

@@ -1,0 +1,97 @@
+//! `GET /api/doctor`: this server's setup, and what the members say about themselves.
+//!
+//! The checks of data files are left to the command, because they load a second copy of the tree.
+
+use std::sync::Arc;
+use std::thread;
+use std::time::{Duration, Instant, SystemTime};
+
+use axum::Extension;
+use axum::extract::State;
+use config::Source;
+use diagnosis::evidence::{Evidence, Request, Scope};
+use diagnosis::{Diagnosis, Report, Target};
+use serde_json::{Value, json};
+use tokio::sync::Mutex;
+
+use crate::api::Api;
+use crate::api::error::{Error, Result};
+use crate::api::jobs::on_thread;
+use crate::{Access, json_response};
+
+const AGE_MAX: Duration = Duration::from_secs(10);
+const TIME_MAX: Duration = Duration::from_secs(8);
+
+/// The last report.
+#[derive(Default)]
+pub(crate) struct Latest(Arc<Mutex<Option<Kept>>>);
+
+struct Kept {
+    completed: Instant,
+    /// A report from before the quorum was lost would hide the cause.
+    was_serving: bool,
+    report: Value,
+}
+
+pub(crate) async fn get(
+    State(api): State<Arc<Api>>,
+    Extension(access): Extension<Access>,
+) -> Result {
+    let mut latest = api.diagnosis.0.clone().lock_owned().await;
+    let is_serving = access.is_serving();
+    let is_current =
+        |kept: &&Kept| kept.was_serving == is_serving && kept.completed.elapsed() < AGE_MAX;
+    if let Some(kept) = latest.as_ref().filter(is_current) {
+        return Ok(json_response(&kept.report));
+    }
+    on_thread(move || {
+        let mut report = json!(diagnose(&access)?);
+        report["time"] = json!(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis());
+        let kept = Kept { completed: Instant::now(), was_serving: is_serving, report };
+        Ok(json_response(&latest.insert(kept).report))
+    })
+    .await
+}
+
+fn diagnose(access: &Access) -> Result<Report> {
+    let config = access.config();
+    let members = access.member_ports();
+    let file = match &config.source {
+        Source::File(file) => Some(file),
+        Source::Arguments | Source::Embedded => None,
+    };
+    let servers = members.iter().filter(|member| member.tls.is_none()).filter_map(|member| {
+        Some(Target::Server { host: member.host.clone(), port: member.port? })
+    });
+    let request = Request {
+        targets: servers.collect(),
+        admin_port: access.admin_port(),
+        time: TIME_MAX,
+        system: "/".into(),
+    };
+    let (evidence, own) = thread::scope(|scope| {
+        let own = || file.map(|file| Diagnosis::new(file, &config.properties, Scope::OwnNetwork));
+        let own = scope.spawn(own);
+        (Evidence::gather(&request), own.join().ok().flatten())
+    });
+    let mut report = Report::new(&evidence.map_err(Error::internal)?);
+    for finding in own.into_iter().flat_map(|own| own.problems) {
+        // This server's own configuration has the right ports.
+        if finding.check == "no-quorum" {
+            report.findings.retain(|other| other.check != finding.check);
+        }
+        if !report
+            .findings
+            .iter()
+            .any(|other| (other.check, &other.place) == (finding.check, &finding.place))
+        {
+            report.findings.push(finding);
+        }
+    }
+    report.findings.sort_by_key(|finding| finding.weight);
+    report.looked_at.extend(file.map(|file| file.display().to_string()));
+    report
+        .not_seen
+        .push("the data files and the disks; run `oxkeeper doctor` on each server".into());
+    Ok(report)
+}
