@@ -2,6 +2,7 @@
 //!
 //! Commands read it from servers of every release, so a new field needs a default.
 
+use net::Srvr;
 use proto::Zxid;
 use serde::{Deserialize, Serialize};
 
@@ -98,6 +99,19 @@ impl Member {
 }
 
 impl Role {
+    /// The role that an answer to `srvr` states.
+    pub fn of(answer: &Srvr<'_>) -> Self {
+        match answer.mode() {
+            Some("leader") => Role::Leader,
+            Some("follower") => Role::Follower,
+            Some("observer") => Role::Observer,
+            Some("standalone") => Role::Standalone,
+            Some("read-only") => Role::Looking,
+            _ if answer.0.contains("not currently serving") => Role::Looking,
+            _ => Role::Unknown,
+        }
+    }
+
     /// The role as JSON and tables spell it.
     pub fn name(&self) -> &str {
         match self {

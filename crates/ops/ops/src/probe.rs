@@ -22,15 +22,7 @@ impl ServerState {
     /// Reads an answer to `srvr`.
     pub fn parse(answer: &str) -> Self {
         let srvr = Srvr(answer);
-        let role = match srvr.mode() {
-            Some("leader") => Role::Leader,
-            Some("follower") => Role::Follower,
-            Some("observer") => Role::Observer,
-            Some("standalone") => Role::Standalone,
-            Some("read-only") => Role::Looking,
-            _ if answer.contains("not currently serving") => Role::Looking,
-            _ => Role::Unknown,
-        };
+        let role = Role::of(&srvr);
         let version = srvr.version().and_then(|version| version.split(',').next());
         ServerState { role, zxid: srvr.zxid().map(Zxid), version: version.map(str::to_owned) }
     }

@@ -27,7 +27,7 @@ pub use crate::status::{Mode, State, Status};
 
 // The other members.
 pub use self::monitoring::member_ports::MemberPort;
-pub use self::monitoring::members::{Detail, MemberReport, MemberRole, Survey};
+pub use self::monitoring::members::{Detail, MemberReport, Survey};
 
 // Metrics.
 pub use self::monitoring::counters::Counters;

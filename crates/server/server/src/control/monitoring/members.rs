@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
+use admin_types::members::Role;
 use config::{Member, Membership};
 use net::{Srvr, WordError};
 use proto::{ServerId, Zxid};
@@ -29,38 +30,12 @@ pub struct Survey {
 
 /// What is known about a server.
 pub struct MemberReport {
-    pub role: MemberRole,
+    pub role: Role,
     pub zxid: Option<Zxid>,
     pub version: Option<String>,
     /// Why the server could not be asked.
     pub problem: Option<String>,
     pub counters: Option<Counters>,
-}
-
-/// What a server is doing, as far as another one can tell.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MemberRole {
-    Leader,
-    Follower,
-    Observer,
-    Standalone,
-    Looking,
-    Unreachable,
-    Unknown,
-}
-
-impl MemberRole {
-    pub fn name(self) -> &'static str {
-        match self {
-            MemberRole::Leader => "leader",
-            MemberRole::Follower => "follower",
-            MemberRole::Observer => "observer",
-            MemberRole::Standalone => "standalone",
-            MemberRole::Looking => "looking",
-            MemberRole::Unreachable => "unreachable",
-            MemberRole::Unknown => "unknown",
-        }
-    }
 }
 
 impl MemberReport {
@@ -107,7 +82,7 @@ impl ServerHandle {
                 listed.map(|member| scope.spawn(move || (member.id, report(member)))).collect();
             asking.into_iter().filter_map(|thread| thread.join().ok()).collect()
         });
-        let leading = reports.iter().find(|(_, report)| report.role == MemberRole::Leader);
+        let leading = reports.iter().find(|(_, report)| report.role == Role::Leader);
         let established = view.as_ref().filter(|view| view.zab_state == ZabState::Broadcast);
         let leader = established.and_then(|view| view.leader).or(leading.map(|(id, _)| *id));
         Survey { list, leader, reports }
@@ -126,11 +101,11 @@ fn is_oxkeeper(version: &str) -> bool {
 fn own_report(server: &ServerHandle, view: Option<&MemberView>, detail: Detail) -> MemberReport {
     let role =
         match view.filter(|view| view.zab_state == ZabState::Broadcast).map(|view| view.state) {
-            _ if !server.config().is_distributed() => MemberRole::Standalone,
-            Some(ServerState::Leading) => MemberRole::Leader,
-            Some(ServerState::Following) => MemberRole::Follower,
-            Some(ServerState::Observing) => MemberRole::Observer,
-            Some(ServerState::Looking) | None => MemberRole::Looking,
+            _ if !server.config().is_distributed() => Role::Standalone,
+            Some(ServerState::Leading) => Role::Leader,
+            Some(ServerState::Following) => Role::Follower,
+            Some(ServerState::Observing) => Role::Observer,
+            Some(ServerState::Looking) | None => Role::Looking,
         };
     let zxid = server.tree().last_processed();
     let version = short(&server.version().full());
@@ -174,7 +149,7 @@ fn ask(
     let mut report = match answer {
         Ok(text) => parse(&text),
         Err(problem) => {
-            let role = if port.is_some() { MemberRole::Unreachable } else { MemberRole::Unknown };
+            let role = if port.is_some() { Role::Unreachable } else { Role::Unknown };
             MemberReport {
                 role,
                 zxid: None,
@@ -194,13 +169,11 @@ fn ask(
             .flatten()
             .find(|learner| learner.server == id && learner.is_synced);
         report.role = match learner {
-            _ if view.leader == Some(id) => MemberRole::Leader,
+            _ if view.leader == Some(id) => Role::Leader,
             // A connection outlives its server for a moment, unless the host has refused.
-            Some(learner) if learner.is_follower => MemberRole::Follower,
-            Some(_) => MemberRole::Observer,
-            None if view.leading.is_some() && report.role == MemberRole::Unknown => {
-                MemberRole::Unreachable
-            }
+            Some(learner) if learner.is_follower => Role::Follower,
+            Some(_) => Role::Observer,
+            None if view.leading.is_some() && report.role == Role::Unknown => Role::Unreachable,
             None => report.role,
         };
     }
@@ -209,15 +182,7 @@ fn ask(
 
 fn parse(text: &str) -> MemberReport {
     let srvr = Srvr(text);
-    let role = match srvr.mode() {
-        Some("leader") => MemberRole::Leader,
-        Some("follower") => MemberRole::Follower,
-        Some("observer") => MemberRole::Observer,
-        Some("standalone") => MemberRole::Standalone,
-        Some("read-only") => MemberRole::Looking,
-        _ if text.contains("not currently serving") => MemberRole::Looking,
-        _ => MemberRole::Unknown,
-    };
+    let role = Role::of(&srvr);
     MemberReport {
         role,
         zxid: srvr.zxid().map(Zxid),
