@@ -65,9 +65,8 @@ fn text(faults: &BTreeSet<u32>) -> String {
             _ => ranges.push((*fault, *fault)),
         }
     }
-    let range = |(first, last): (u32, u32)| match first == last {
-        true => first.to_string(),
-        false => format!("{first}-{last}"),
+    let range = |(first, last): (u32, u32)| {
+        if first == last { first.to_string() } else { format!("{first}-{last}") }
     };
     ranges.into_iter().map(range).collect::<Vec<_>>().join(",")
 }
@@ -168,9 +167,10 @@ fn show(seed: u64, without: &BTreeSet<u32>) -> ExitCode {
         }
         Some(violation) => {
             println!("seed {seed}: {violation}");
-            let left_out = match without.is_empty() {
-                true => String::new(),
-                false => format!(" --without {}", text(without)),
+            let left_out = if without.is_empty() {
+                String::new()
+            } else {
+                format!(" --without {}", text(without))
             };
             println!("see it again with: cargo xtask sim --seed {seed}{left_out}");
             ExitCode::FAILURE

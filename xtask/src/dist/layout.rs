@@ -42,12 +42,11 @@ fn configure(distribution: &Path, to: &Path) -> Result<()> {
     let mut text = String::new();
     // The remark about /tmp stands right before the folder, and goes with it.
     for block in lines.collect::<Vec<_>>().join("\n").trim_start().split("\n\n") {
-        match block.contains("dataDir=/tmp/zookeeper") {
-            true => {
-                text += "# Where snapshots and, without dataLogDir, transaction logs are kept.\n\
+        if block.contains("dataDir=/tmp/zookeeper") {
+            text += "# Where snapshots and, without dataLogDir, transaction logs are kept.\n\
                              dataDir=/var/lib/zookeeper"
-            }
-            false => text += block.trim_end(),
+        } else {
+            text += block.trim_end()
         }
         text += "\n\n";
     }

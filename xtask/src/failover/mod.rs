@@ -44,9 +44,10 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     if !status.with_context(|| format!("cannot run {}", setup.display()))?.success() {
         return Ok(ExitCode::from(PEER_MISSING));
     }
-    match args.benchmark {
-        true => benchmark::run(args.rounds.unwrap_or(20), args.sessions)?,
-        false => rounds::run(args.rounds.unwrap_or(200), args.heartbeat_timeout_ms)?,
+    if args.benchmark {
+        benchmark::run(args.rounds.unwrap_or(20), args.sessions)?
+    } else {
+        rounds::run(args.rounds.unwrap_or(200), args.heartbeat_timeout_ms)?
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -104,9 +104,10 @@ impl QuorumHostCheck {
         if !self.checks_servers || self.is_shared(certificate) || is_named() {
             return Ok(());
         }
-        let needed = match is_address {
-            true => format!("IP:{}", address.to_canonical()),
-            false => format!("DNS:{host}"),
+        let needed = if is_address {
+            format!("IP:{}", address.to_canonical())
+        } else {
+            format!("DNS:{host}")
         };
         Err(mismatch(certificate, &names, needed, "ssl.quorum.hostnameVerification"))
     }
@@ -125,9 +126,10 @@ impl QuorumHostCheck {
         if !self.checks_callers || self.is_shared(certificate) {
             return Ok(());
         }
-        let fits = match self.is_fips {
-            true => self.is_listed_at(&names, address, resolver),
-            false => self.is_at(&names, address, resolver),
+        let fits = if self.is_fips {
+            self.is_listed_at(&names, address, resolver)
+        } else {
+            self.is_at(&names, address, resolver)
         };
         let needed = if !self.shared.is_empty() && !self.names_a_member(&names, resolver) {
             "the subject and names of the shared certificate, or a host or address of the server list"

@@ -322,9 +322,10 @@ impl History {
         if state.period != period {
             return Err(Error::NotServing);
         }
-        match state.recent.covers(position) {
-            true => state.recent.after(position, READ_BYTES).map(Source::Memory),
-            false => Ok(Source::Logs(state.readable_upto(position))),
+        if state.recent.covers(position) {
+            state.recent.after(position, READ_BYTES).map(Source::Memory)
+        } else {
+            Ok(Source::Logs(state.readable_upto(position)))
         }
     }
 

@@ -86,9 +86,10 @@ fn put_fields(
     out.write_all(b"\",\"path\":")?;
     to_writer(&mut *out, &*change.path)?;
     put_hex(out, ",\"session\":", header.client_id.0)?;
-    match position == header.zxid.into() {
-        true => put_hex(out, ",\"position\":", header.zxid.0)?,
-        false => write!(out, ",\"position\":\"{position}\"")?,
+    if position == header.zxid.into() {
+        put_hex(out, ",\"position\":", header.zxid.0)?
+    } else {
+        write!(out, ",\"position\":\"{position}\"")?
     }
     put_details(out, &change.kind)
 }

@@ -152,10 +152,10 @@ impl LogCursor {
         }
         let initial_counter = self.files.initial_counter;
         let epoch_start = Zxid::new(next.epoch(), 0);
-        match next.follows(Zxid(epoch_start.0 - 1), initial_counter) && epoch_start >= self.position
-        {
-            true => self.check_ends_epoch(next),
-            false => Err(self.gap()),
+        if next.follows(Zxid(epoch_start.0 - 1), initial_counter) && epoch_start >= self.position {
+            self.check_ends_epoch(next)
+        } else {
+            Err(self.gap())
         }
     }
 

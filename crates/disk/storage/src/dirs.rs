@@ -187,9 +187,8 @@ fn lock_one(vfs: &dyn Vfs, dir: &Path) -> Result<Lock, DirsError> {
 /// The bytes of all files below `dir` (`ZooKeeperServer.getDirSize`).
 pub fn directory_size(vfs: &dyn Vfs, dir: &Path) -> u64 {
     let entries = vfs.list(dir).unwrap_or_default();
-    let size = |entry: &crate::vfs::Entry| match entry.is_dir {
-        true => directory_size(vfs, &dir.join(&entry.name)),
-        false => entry.len,
+    let size = |entry: &crate::vfs::Entry| {
+        if entry.is_dir { directory_size(vfs, &dir.join(&entry.name)) } else { entry.len }
     };
     entries.iter().map(size).sum()
 }

@@ -138,9 +138,12 @@ pub enum Error {
 impl Error {
     /// Wraps an I/O error of `action` on `path`; a full disk becomes [`Error::DiskFull`].
     pub(crate) fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Error {
-        move |source| match is_full(&source) {
-            true => Error::DiskFull { action, path: path.into(), source },
-            false => Error::Io { action, path: path.into(), source },
+        move |source| {
+            if is_full(&source) {
+                Error::DiskFull { action, path: path.into(), source }
+            } else {
+                Error::Io { action, path: path.into(), source }
+            }
         }
     }
 
@@ -150,9 +153,12 @@ impl Error {
         path: &Path,
         offset: u64,
     ) -> impl FnOnce(io::Error) -> Error {
-        move |source| match is_full(&source) {
-            true => Error::DiskFull { action, path: path.into(), source },
-            false => Error::Write { action, path: path.into(), offset, source },
+        move |source| {
+            if is_full(&source) {
+                Error::DiskFull { action, path: path.into(), source }
+            } else {
+                Error::Write { action, path: path.into(), offset, source }
+            }
         }
     }
 

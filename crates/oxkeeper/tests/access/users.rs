@@ -263,10 +263,7 @@ fn a_super_user_who_cannot_log_in_does_not_count() {
             .unwrap();
         let server = options.start(ServerKind::Ox).unwrap();
         let result = oxkeeper(&format!("--servers {} {ENABLE}", server.client_addr()));
-        match counts {
-            true => drop(result.unwrap()),
-            false => assert_fails(result, "nobody could disable"),
-        }
+        if counts { drop(result.unwrap()) } else { assert_fails(result, "nobody could disable") }
     }
 }
 

@@ -81,9 +81,10 @@ fn sandboxes() -> Vec<Vec<Job>> {
                     "docs/{name}:{line}: put <!-- run: NAME --> or <!-- not run: REASON --> before it"
                 ),
             };
-            let key = match setup.sandbox.contains('#') {
-                true => setup.sandbox.clone(),
-                false => format!("{name}#{}", setup.sandbox),
+            let key = if setup.sandbox.contains('#') {
+                setup.sandbox.clone()
+            } else {
+                format!("{name}#{}", setup.sandbox)
             };
             sandboxes.entry(key).or_default().push(Job { page: name.clone(), setup, steps });
         }

@@ -296,9 +296,10 @@ fn find_leader(context: &LinkContext) -> Result<(Stream, HostPort), String> {
         let now = Instant::now();
         let asks_masters =
             attempt <= MASTER_ATTEMPTS && now < masters_deadline && !settings.masters.is_empty();
-        let (addresses, timeout) = match asks_masters {
-            true => (&settings.masters, masters_deadline - now),
-            false => (&settings.addresses, deadline.saturating_duration_since(now)),
+        let (addresses, timeout) = if asks_masters {
+            (&settings.masters, masters_deadline - now)
+        } else {
+            (&settings.addresses, deadline.saturating_duration_since(now))
         };
         match connect(addresses, options, timeout, &is_wanted) {
             Ok(found) => return Ok(found),

@@ -123,12 +123,13 @@ impl QuorumTls {
         is_wanted: &dyn Fn() -> bool,
     ) -> io::Result<Option<Connection>> {
         if !self.begins_with_tls(socket, is_wanted)? {
-            return match self.accepts_plaintext {
-                true => Ok(None),
-                false => Err(io::Error::other(
+            return if self.accepts_plaintext {
+                Ok(None)
+            } else {
+                Err(io::Error::other(
                     "it connected without TLS; set sslQuorum=true there, or portUnification=true \
                      here",
-                )),
+                ))
             };
         }
         let keys = self.keys();

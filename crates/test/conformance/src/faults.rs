@@ -159,16 +159,18 @@ fn ensemble(options: &Options) -> Result<EnsembleOptions, Error> {
         .property("zookeeper.commitLogCount", 200)
         // A server that returns late gets a snapshot with the one, and old logs with the other.
         .property("zookeeper.snapshotSizeFactor", [1, 1_000_000][options.seed as usize % 2]);
-    let ensemble = match options.linearizable_reads || options.reads == Reads::Strict {
-        true => ensemble.property(LINEARIZABLE_READS, options.linearizable_reads),
-        false => ensemble,
+    let ensemble = if options.linearizable_reads || options.reads == Reads::Strict {
+        ensemble.property(LINEARIZABLE_READS, options.linearizable_reads)
+    } else {
+        ensemble
     };
     // All are at one address, so that only one follower has the port. Oxkeeper servers do without
     // it.
     let mut kinds = options.voters.iter().chain(&options.observers);
-    Ok(match kinds.all(|kind| *kind == ServerKind::Ox) {
-        true => ensemble.config("observerMasterPort", free_port()?),
-        false => ensemble,
+    Ok(if kinds.all(|kind| *kind == ServerKind::Ox) {
+        ensemble.config("observerMasterPort", free_port()?)
+    } else {
+        ensemble
     })
 }
 

@@ -23,9 +23,10 @@ impl Faults {
         fs::write(&source, include_str!("faults.c"))?;
         let status =
             Command::new("cc").args(["-shared", "-fPIC", "-o", &library, &source]).status()?;
-        match status.success() {
-            true => Ok(faults),
-            false => Err(io::Error::other(format!("cc {source}: {status}"))),
+        if status.success() {
+            Ok(faults)
+        } else {
+            Err(io::Error::other(format!("cc {source}: {status}")))
         }
     }
 

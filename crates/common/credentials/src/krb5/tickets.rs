@@ -141,12 +141,11 @@ impl Tickets {
         let own_realm = tgt.client().realm().to_owned();
         let service = Principal::parse(service, &own_realm)?;
         // Another realm's KDC needs a cross-realm ticket.
-        let tgt = match service.realm() == own_realm {
-            true => tgt,
-            false => {
-                let krbtgt = Principal::krbtgt(service.realm(), &own_realm);
-                self.request_ticket(&tgt, &krbtgt, false)?
-            }
+        let tgt = if service.realm() == own_realm {
+            tgt
+        } else {
+            let krbtgt = Principal::krbtgt(service.realm(), &own_realm);
+            self.request_ticket(&tgt, &krbtgt, false)?
         };
         match self.request_ticket(&tgt, &service, false) {
             Err(TicketError::Kerberos(
@@ -194,9 +193,10 @@ impl Tickets {
                 let bytes = fs::read(path)
                     .map_err(|source| TicketError::Cache { path: path.clone(), source })?;
                 let ticket = tgt_from_cache(&bytes)?;
-                match ticket.is_valid_for(now(), 0) {
-                    true => Ok(ticket),
-                    false => Err(TicketError::Expired(ticket.client().clone())),
+                if ticket.is_valid_for(now(), 0) {
+                    Ok(ticket)
+                } else {
+                    Err(TicketError::Expired(ticket.client().clone()))
                 }
             }
         }
@@ -236,9 +236,10 @@ impl Tickets {
                 Err(error) => failures.push(format!("{kdc}: {error}")),
             }
         }
-        match failures.is_empty() {
-            true => Err(TicketError::NoKdc(realm.to_owned())),
-            false => Err(TicketError::KdcUnreachable(failures.join("; "))),
+        if failures.is_empty() {
+            Err(TicketError::NoKdc(realm.to_owned()))
+        } else {
+            Err(TicketError::KdcUnreachable(failures.join("; ")))
         }
     }
 

@@ -317,9 +317,10 @@ impl Validator {
         let certificate = Certificate::parse(certificate)?;
         let key = PublicKey::parse(certificate.key()).ok_or(CertificateError::BadEncoding)?;
         let signature = (signed.scheme, signed.signature());
-        match key.signed_handshake(message, signature, is_tls13, &self.algorithms) {
-            true => Ok(HandshakeSignatureValid::assertion()),
-            false => Err(CertificateError::BadSignature.into()),
+        if key.signed_handshake(message, signature, is_tls13, &self.algorithms) {
+            Ok(HandshakeSignatureValid::assertion())
+        } else {
+            Err(CertificateError::BadSignature.into())
         }
     }
 

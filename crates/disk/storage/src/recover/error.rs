@@ -125,12 +125,9 @@ impl RecoveryError {
 
 fn missing_end(log_dir: &Path, has_logs: bool) -> String {
     let dir = log_dir.display();
-    match has_logs {
-        true => {
-            format!("the newest transaction log in {dir} was deleted, cut short or overwritten")
-        }
-        false => {
-            format!("there is no transaction log in {dir}; is the volume of dataLogDir mounted?")
-        }
+    if has_logs {
+        format!("the newest transaction log in {dir} was deleted, cut short or overwritten")
+    } else {
+        format!("there is no transaction log in {dir}; is the volume of dataLogDir mounted?")
     }
 }

@@ -75,9 +75,10 @@ impl SnapshotWriter {
         let name = snapshot_name(zxid, options.compression);
         let staged = dir.join(format!("{STAGED_PREFIX}{name}"));
         let sync_step = options.sync_step_bytes.max(1);
-        let (mode, step) = match options.has_disk_alone {
-            true => (OpenMode::CreateWriteBehind, u64::MAX),
-            false => (OpenMode::CreateUncached, sync_step),
+        let (mode, step) = if options.has_disk_alone {
+            (OpenMode::CreateWriteBehind, u64::MAX)
+        } else {
+            (OpenMode::CreateUncached, sync_step)
         };
         let file = vfs.open(&staged, mode).map_err(Error::io("create", &staged))?;
         let (dir, path) = (dir.to_path_buf(), dir.join(name));

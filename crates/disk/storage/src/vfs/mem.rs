@@ -132,9 +132,8 @@ impl MemVfs {
         let dirs = state.dirs.iter().map(|(path, dir)| (path.clone(), dir.after(how, &mut rng)));
         let mut after = State { dirs: dirs.collect(), ..State::default() };
         let live = after.live();
-        let inodes = state.inodes.iter().enumerate().map(|(id, inode)| match live.contains(&id) {
-            true => inode.after(how, &mut rng),
-            false => Inode::default(),
+        let inodes = state.inodes.iter().enumerate().map(|(id, inode)| {
+            if live.contains(&id) { inode.after(how, &mut rng) } else { Inode::default() }
         });
         after.inodes = inodes.collect();
         MemVfs(Arc::new(Mutex::new(after)))

@@ -99,9 +99,10 @@ fn handshake(
         HandshakeLimit { timeout: context.settings.handshake_timeout, is_wanted: &is_wanted };
     let (keep_alive, tls) = (context.settings.keep_alive, context.settings.tls.as_deref());
     let stream = Stream::accepted(socket, keep_alive, tls, &limit).map_err(|error| {
-        match WrongHost::is(&error) {
-            true => Refusal::WrongHost(error),
-            false => Refusal::NoInitialMessage(error),
+        if WrongHost::is(&error) {
+            Refusal::WrongHost(error)
+        } else {
+            Refusal::NoInitialMessage(error)
         }
     })?;
     stream.set_tcp_user_timeout(TCP_USER_TIMEOUT).map_err(Refusal::NoInitialMessage)?;

@@ -74,9 +74,10 @@ fn read_in_reactor(
 /// Handles a read timeout, which is an error unless a bulk transfer was in progress.
 fn check_read_timeout(context: &PortContext, learner: &Learner) -> Result<(), String> {
     let read_timeout = context.settings.read_timeout;
-    match learner.was_transferred_to_within(read_timeout) {
-        true => Ok(()),
-        false => Err(format!("read timed out after {} ms", read_timeout.as_millis())),
+    if learner.was_transferred_to_within(read_timeout) {
+        Ok(())
+    } else {
+        Err(format!("read timed out after {} ms", read_timeout.as_millis()))
     }
 }
 

@@ -136,7 +136,7 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
              as on the others, and restart it"
         ),
         Notice::ConnectionsKept { count, is_transfer } => {
-            let counter = if is_transfer {
+            let counter = if *is_transfer {
                 Counter::ConnectionsKeptTransfer
             } else {
                 Counter::ConnectionsKeptElection

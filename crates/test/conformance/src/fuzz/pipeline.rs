@@ -357,9 +357,10 @@ fn only_reply(bytes: &[u8]) -> ReplyHeader {
         let (frame, behind) = cut_frame(rest);
         rest = behind;
         let header = ReplyHeader::decode(&mut Reader::new(frame)).expect("a reply's header");
-        match rest.is_empty() {
-            true => return header,
-            false => assert_eq!(header.xid, proto::xid::NOTIFICATION, "one reply per request"),
+        if rest.is_empty() {
+            return header;
+        } else {
+            assert_eq!(header.xid, proto::xid::NOTIFICATION, "one reply per request")
         }
     }
 }

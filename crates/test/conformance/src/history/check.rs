@@ -165,9 +165,10 @@ impl Client<'_> {
             return Ok(());
         }
         let mut later = timeline.range(answer.zxid..).map(|(_, value)| *value);
-        match self.consistency == Consistency::Java && later.any(fits) {
-            true => Ok(()),
-            false => Err(format!("the node held {at:?} at that zxid")),
+        if self.consistency == Consistency::Java && later.any(fits) {
+            Ok(())
+        } else {
+            Err(format!("the node held {at:?} at that zxid"))
         }
     }
 }

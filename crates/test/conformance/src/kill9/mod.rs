@@ -479,9 +479,10 @@ impl Run {
                 other => other.context("resuming a session")?,
             }
             let worker = &mut member.worker;
-            match is_expired {
-                true => worker.check_expired(&mut connection, findings),
-                false => worker.check(&mut connection, findings),
+            if is_expired {
+                worker.check_expired(&mut connection, findings)
+            } else {
+                worker.check(&mut connection, findings)
             }
             .context("checking")?;
         }

@@ -214,12 +214,11 @@ impl Run {
         let (moment, server) = (self.any_moment(), self.rng.number(&SERVERS));
         self.site.ensemble.wait_until_equal()?;
         let ranges = self.site.restorable()?;
-        let (mut source, mut is_restorable) = match !ranges.is_empty() && self.rng.chance(600) {
-            true => (self.site.path("backup"), covers(&ranges, moment.zxid)),
-            false => {
-                let dir = self.site.ensemble.data_dir(server).join("version-2");
-                (dir, !self.has_gaps(server))
-            }
+        let (mut source, mut is_restorable) = if !ranges.is_empty() && self.rng.chance(600) {
+            (self.site.path("backup"), covers(&ranges, moment.zxid))
+        } else {
+            let dir = self.site.ensemble.data_dir(server).join("version-2");
+            (dir, !self.has_gaps(server))
         };
         let mut from = String::new();
         if self.rng.chance(350) {
@@ -280,11 +279,10 @@ impl Run {
         let files = files_in(&copy)?;
         let victim = &files[self.rng.below(files.len())];
         self.trace.push(format!("the copy has no whole {}", victim.display()));
-        match self.rng.chance(700) {
-            true => fs::remove_file(victim)?,
-            false => {
-                File::options().write(true).open(victim)?.set_len(self.rng.below(900) as u64)?
-            }
+        if self.rng.chance(700) {
+            fs::remove_file(victim)?
+        } else {
+            File::options().write(true).open(victim)?.set_len(self.rng.below(900) as u64)?
         }
         Ok(copy)
     }

@@ -49,9 +49,10 @@ impl Ensemble {
             .zip(&options.members)
             .map(|(id, description)| Member::new(id, description, options.peer_host, folder.path()))
             .collect::<Result<Vec<_>, _>>()?;
-        let links = match options.has_links {
-            true => Some(Links::new(members.iter().map(|m| (m.id, m.quorum, m.election)))?),
-            false => None,
+        let links = if options.has_links {
+            Some(Links::new(members.iter().map(|m| (m.id, m.quorum, m.election)))?)
+        } else {
+            None
         };
         Ok(Ensemble {
             members,

@@ -189,10 +189,10 @@ fn safe(name: &str, is_lowercase: bool) -> String {
     let mut out =
         String::from(if name.starts_with(|c: char| c.is_ascii_digit()) { "_" } else { "" });
     for c in name.chars() {
-        match c.is_ascii_alphanumeric() || c == ':' {
-            true => out.push(if is_lowercase { c.to_ascii_lowercase() } else { c }),
-            false if out.ends_with('_') => {}
-            false => out.push('_'),
+        if c.is_ascii_alphanumeric() || c == ':' {
+            out.push(if is_lowercase { c.to_ascii_lowercase() } else { c });
+        } else if !out.ends_with('_') {
+            out.push('_');
         }
     }
     out

@@ -239,9 +239,10 @@ impl Generator {
         let version = self.rng.number(&[-1, 0, 5]);
         // The ensemble needs its servers, so only reconfigs that must fail are sent.
         let is_in_vain = version >= 0 || leaving == Some("x");
-        match self.role != Role::Standalone && !is_in_vain {
-            true => request::reconfig(None, None, None, version),
-            false => request::reconfig(joining, leaving, members, version),
+        if self.role != Role::Standalone && !is_in_vain {
+            request::reconfig(None, None, None, version)
+        } else {
+            request::reconfig(joining, leaving, members, version)
         }
     }
 
