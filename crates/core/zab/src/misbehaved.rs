@@ -66,7 +66,7 @@ pub enum PeerMisbehaved {
          lasts, the data here is from another ensemble, or the others have lost theirs"
     )]
     EpochTooLow {
-        /// The leader's value.
+        /// The epoch that the leader proposes.
         proposed: Epoch,
         /// The epoch that this server has promised.
         accepted: Epoch,
@@ -90,7 +90,7 @@ pub enum PeerMisbehaved {
     NewerConfig {
         /// The version of the learner's configuration.
         theirs: i64,
-        /// The leader's value.
+        /// The version of the leader's configuration.
         ours: i64,
     },
     /// A server list whose quorums this server cannot know, so it must not acknowledge it.

@@ -13,7 +13,7 @@ use proto::{ServerId, Zxid};
 use crate::Epoch;
 use crate::integrity::{EnsembleId, Integrity};
 
-/// How many epochs a recovery skips: more than the lost servers can have begun unseen.
+/// The fewest epochs that a recovery skips: more than the lost servers can have begun unseen.
 const MARGIN_EPOCHS: u32 = 1 << 16;
 /// Servers that are recovered from the same epoch without knowing of each other start this far apart.
 const SLOT_EPOCHS: u32 = 1 << 11;

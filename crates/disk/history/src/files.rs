@@ -142,10 +142,12 @@ impl LogFiles {
         // A fuzzy snapshot may lack the ACL of a node; the logs after it have it.
         let unknown = AclList::from(vec![proto::Acl::default()]);
         let (mut last_txn, mut latest) = (Zxid::ZERO, file.zxid);
-        let mut note = |zxid: Zxid| match zxid <= file.zxid {
-            true if zxid.counter() > 0 => last_txn = last_txn.max(zxid),
-            true => {}
-            false => latest = latest.max(zxid),
+        let mut note = |zxid: Zxid| {
+            if zxid > file.zxid {
+                latest = latest.max(zxid);
+            } else if zxid.counter() > 0 {
+                last_txn = last_txn.max(zxid);
+            }
         };
         let mut last_write = None;
         let mut is_ascii = true;

@@ -173,14 +173,12 @@ impl Validator {
                 continue;
             }
             // Java tells anchors apart by their identifiers, but in a search by their dates.
-            let fits = match search.is_ordered {
-                true if last.names_other_than(&anchor) => {
-                    Err(last.refuse(Reason::OtherAuthority(anchor.subject_text())))
-                }
-                false if path.len() > 1 => {
-                    anchor.check_dates(search.now).map_err(|reason| anchor.refuse(reason))
-                }
-                _ => Ok(()),
+            let fits = if search.is_ordered && last.names_other_than(&anchor) {
+                Err(last.refuse(Reason::OtherAuthority(anchor.subject_text())))
+            } else if !search.is_ordered && path.len() > 1 {
+                anchor.check_dates(search.now).map_err(|reason| anchor.refuse(reason))
+            } else {
+                Ok(())
             };
             match fits.and_then(|()| self.check_path(path, &anchor, search.now)) {
                 Ok(()) => return true,

@@ -44,7 +44,7 @@ struct Attributes {
 pub fn identities(bytes: &[u8], password: &str) -> Result<Vec<Result<Identity, Problem>>, Problem> {
     let archive = Archive::read(bytes, password)?;
     let identities = archive.keys.iter().map(|(key, is_encrypted, attributes)| {
-        let key: PrivateKeyDer<'_> = if is_encrypted {
+        let key: PrivateKeyDer<'_> = if *is_encrypted {
             pbe::decrypt_key(&parse(key)?, password)?
         } else {
             PrivatePkcs8KeyDer::from(key.clone()).into()

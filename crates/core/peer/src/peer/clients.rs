@@ -436,7 +436,7 @@ impl Peer {
         self.feed(member::Input::Learner(learner::Input::Pong { zxid, touched }));
     }
 
-    /// Only a leader or a standalone server expires sessions and deletes containers.
+    /// Only a leader or a standalone server expires global sessions and deletes containers.
     pub(super) fn run_timers(&mut self, tree: &DataTree) {
         if self.member().is_some_and(Member::is_transferring) {
             self.expiry_grace.extend(self.now.monotonic_ms, self.settings.tick_ms);

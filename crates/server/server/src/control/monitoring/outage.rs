@@ -30,7 +30,7 @@ impl Outage {
         let Survey { list, leader, reports } = server.survey(Detail::Roles);
         if leader.is_none() {
             let state = |voter: &Member| {
-                let role = reports.get(&voter.id)?.role;
+                let role = &reports.get(&voter.id)?.role;
                 Some(format!("server {} is {}", voter.id.0, role.name()))
             };
             let states = Vec::from_iter(list.voters().filter_map(state)).join(", ");
