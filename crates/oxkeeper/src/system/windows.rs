@@ -47,7 +47,9 @@ pub(crate) mod migrate {
 
     impl Command {
         pub(crate) fn run(self) -> std::process::ExitCode {
-            eprintln!("oxkeeper migrate: it runs on Linux only; see docs/migrate.md for the steps");
+            eprintln!(
+                "oxkeeper migrate: it runs on Linux only; see docs/guide/migrate.md for the steps"
+            );
             std::process::ExitCode::FAILURE
         }
     }

@@ -1,4 +1,4 @@
-//! `oxkeeper restore`
+//! `oxkeeper restore`: its options. `write_back.rs` shows the plan for a subtree, and asks.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! Every setting of ZooKeeper 3.9, as a table: for checking, for suggestions when a
+//! Every setting of ZooKeeper and Oxkeeper, as a table: for checking, for suggestions when a
 //! name is mistyped, and for the reference page of the manual.
 
 mod client_and_logging;
