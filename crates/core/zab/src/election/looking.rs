@@ -158,10 +158,13 @@ impl Looking {
         step
     }
 
-    /// Whether `vote` is for this server as it was before a restart with an older data directory.
+    /// Whether `vote` is for this server as it was before it lost or gave up its history.
     fn overstates_own_history(&self, vote: &Vote) -> bool {
-        let is_candidate = self.own.leader == self.me;
-        is_candidate && vote.leader == self.me && vote.history_end > self.own.history_end
+        if vote.leader != self.me || !self.may_vote {
+            return false;
+        }
+        // A server that supports another one has no history to offer.
+        self.own.leader != self.me || vote.history_end > self.own.history_end
     }
 
     fn take_settled(&mut self, quorums: &Quorums, from: ServerId, ballot: Ballot) -> Step {
@@ -301,4 +304,31 @@ fn own_vote(me: ServerId, history_end: Option<HistoryEnd>, voter: bool, round: i
     }
     let nothing = HistoryEnd { peer_epoch: 0, zxid: NOTHING_LOADED };
     Vote { leader: me, history_end: history_end.unwrap_or(nothing), round }
+}
+
+#[cfg(test)]
+mod tests {
+    use membership::quorum::Verifier;
+
+    use super::*;
+
+    #[test]
+    fn a_supporter_does_not_adopt_an_old_vote_for_itself() {
+        let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
+        let [candidate, other, me] = [1, 2, 3].map(ServerId);
+        let best = HistoryEnd { peer_epoch: 5, zxid: Zxid::new(5, 2) };
+        for history_end in [best, HistoryEnd { peer_epoch: 6, ..best }] {
+            let mut looking = Looking::new(me, Some(best), &quorums, 1, BTreeSet::new());
+            looking.support(candidate);
+            for round in [1, 2] {
+                let vote = Vote { leader: me, history_end, round };
+                looking.take(
+                    &quorums,
+                    other,
+                    Ballot { vote, state: ServerState::Looking, version: 2 },
+                );
+                assert_eq!(looking.proposal.leader, candidate);
+            }
+        }
+    }
 }
