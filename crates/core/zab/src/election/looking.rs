@@ -328,6 +328,7 @@ mod tests {
                     Ballot { vote, state: ServerState::Looking, version: 2 },
                 );
                 assert_eq!(looking.proposal.leader, candidate);
+                assert_eq!(looking.round(), 2, "it begins one new round, and no more");
             }
         }
     }
