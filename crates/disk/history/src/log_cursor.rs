@@ -1,3 +1,4 @@
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 
 use proto::Zxid;
@@ -21,6 +22,8 @@ pub struct LogCursor {
     log: Option<Zxid>,
     /// Logs of another history, which are passed over.
     strays: Vec<NamedFile>,
+    /// Records that were never committed, which are passed over.
+    abandoned: BTreeSet<Zxid>,
     /// The snapshots when reading began, oldest first.
     snapshots: Vec<NamedFile>,
     reader: Option<LogReader>,
@@ -41,6 +44,7 @@ impl LogCursor {
             position: after,
             log: None,
             strays: Vec::new(),
+            abandoned: BTreeSet::new(),
             snapshots: Vec::new(),
             reader: None,
             buffered_upto: Zxid::ZERO,
@@ -95,6 +99,7 @@ impl LogCursor {
         self.buffered_upto = upto;
         loop {
             match self.reader.as_mut().map(LogReader::next).transpose()?.flatten() {
+                Some(record) if self.abandoned.contains(&record.zxid) => {}
                 Some(record) if record.zxid <= self.position => self.previous = Some(record.zxid),
                 Some(record) => {
                     self.record.clear();
@@ -114,13 +119,12 @@ impl LogCursor {
     fn open_next_log(&mut self) -> Result<bool, Error> {
         let logs = self.files.logs()?;
         let next = match self.log {
-            Some(current) => {
-                logs.iter().find(|log| log.zxid > current && !self.strays.contains(log)).cloned()
-            }
+            Some(current) => self.log_after(&logs, current).cloned(),
             None => {
                 let selection =
                     select_logs(&*self.files.vfs, &logs, self.position, self.files.limits);
                 self.strays = selection.strays;
+                self.abandoned = selection.abandoned;
                 self.snapshots = self.files.snapshots()?;
                 selection.logs.into_iter().next()
             }
@@ -128,13 +132,20 @@ impl LogCursor {
         let Some(log) = next else { return Ok(false) };
         self.log = Some(log.zxid);
         self.reader = match LogReader::open(&*self.files.vfs, &log.path, self.files.limits) {
-            Ok(reader) => Some(reader),
+            Ok(mut reader) => {
+                reader.set_next_log(self.log_after(&logs, log.zxid));
+                Some(reader)
+            }
             // The next record shows whether anything is missing.
             Err(storage::Error::ShortHeader { .. }) => None,
             Err(storage::Error::Io { source, .. }) if source.kind() == ErrorKind::NotFound => None,
             Err(error) => return Err(error.into()),
         };
         Ok(true)
+    }
+
+    fn log_after<'a>(&self, logs: &'a [NamedFile], name: Zxid) -> Option<&'a NamedFile> {
+        logs.iter().find(|log| log.zxid > name && !self.strays.contains(log))
     }
 
     /// A snapshot that contradicts the record of its zxid begins another history.

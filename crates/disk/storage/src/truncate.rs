@@ -100,6 +100,10 @@ fn logs_reach(
             last = record.zxid;
         }
     }
+    // Records that are left out would count again once the later logs are gone.
+    if chain.has_left_out_records() {
+        return Ok(false);
+    }
     // The start of an epoch is no record.
     Ok(last == to || to.counter() == 0)
 }

@@ -6,7 +6,7 @@ use proto::Zxid;
 use proto::jute::Limits;
 use storage::log::LogWriter;
 use storage::vfs::{Crash, MemVfs, Vfs};
-use storage::{Note, RecoveryError, RecoveryOptions, entries, remove_before, truncate};
+use storage::{Error, Note, RecoveryError, RecoveryOptions, entries, remove_before, truncate};
 
 use crate::common::*;
 
@@ -410,7 +410,50 @@ fn the_repeat_that_ends_an_epoch_may_have_its_first_copy_in_a_third_log() {
 /// 6 may have been committed, although 8 cannot have been applied.
 #[test]
 fn a_log_that_continues_the_history_is_not_left_out_for_a_later_hole() {
-    assert!(load(&directory(4, &[&[1, 2, 3, 4, 6, 8], &[5], &[EPOCH_2 + 1]])).is_err());
+    let (recovered, seen) =
+        load(&directory(4, &[&[1, 2, 3, 4, 6, 8], &[5], &[EPOCH_2 + 1]])).unwrap();
+    assert_eq!(seen.zxids()[4..], [5, 6, EPOCH_2 + 1]);
+    assert!(recovered.notes.contains(&Note::SkippedAbandoned { first: Zxid(8), count: 1 }));
+}
+
+#[test]
+fn an_abandoned_record_does_not_hide_the_others_of_its_log() {
+    const E1: i64 = EPOCH_2 + 1;
+    const E2: i64 = EPOCH_2 + 2;
+    let histories: [(&[&[i64]], &[i64]); 3] = [
+        (&[&[1, 2, 5], &[3, 6, E2], &[4, 5, E1]], &[5, E1, E2]),
+        (&[&[1, 2, 3, 4, 5, 6, 7], &[4, 6], &[E1]], &[5, 6, E1]),
+        // The start of the epoch shows that 5 and 6 came before it.
+        (&[&[1, 2, 3, 5, 6, E1], &[4, E2]], &[5, 6, E1, E2]),
+    ];
+    for (logs, history) in histories {
+        let vfs = directory(4, logs);
+        for _ in 0..2 {
+            assert_eq!(load(&vfs).unwrap().1.zxids()[4..], *history, "{logs:?}");
+        }
+    }
+}
+
+#[test]
+fn a_truncation_does_not_bring_back_an_abandoned_record() {
+    let histories: [(&[&[i64]], i64); 2] = [
+        (&[&[1, 2, 3, 4, 5, 6], &[2], &[3], &[4], &[EPOCH_2 + 1]], 4),
+        (&[&[1, 2, 3, 4, 5, 6, 7], &[4, 6], &[EPOCH_2 + 1]], 6),
+    ];
+    for (logs, to) in histories {
+        let refusal = truncate(&directory(4, logs), &dirs(), Zxid(to), &RecoveryOptions::default());
+        assert!(matches!(refusal, Err(Error::NoSnapshotBelow { .. })), "{logs:?}: {refusal:?}");
+    }
+}
+
+#[test]
+fn two_copies_of_a_stray_log_do_not_vouch_for_each_other() {
+    let files = disk(4, &[&[4, 5, 6]]);
+    let stray = [20, 21].map(|zxid| txn_bytes(zxid, b"x"));
+    put_log_named(&files, 1, &stray);
+    put_log_named(&files, 2, &stray);
+    let vfs: Arc<dyn Vfs> = Arc::new(files);
+    assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(6));
 }
 
 fn wrong_checksum(record: &mut [u8]) {
@@ -457,4 +500,77 @@ fn a_torn_batch_after_which_java_has_restarted_is_harmless() {
     for damage in [zeros, no_end_mark] {
         assert_eq!(load_with_damage(&[1, 2, 3, 4, 5, 6, 7], 4, damage), Ok(Zxid(6)));
     }
+}
+
+#[test]
+fn a_wrong_magic_or_two_wrong_checksums_hide_no_transaction() {
+    let start = |zxids: &[i64], damage: &dyn Fn(&mut [u8])| {
+        let mut bytes = log_bytes(&records(zxids));
+        damage(&mut bytes);
+        let files = disk(4, &[&[5, 6]]);
+        files.put(dirs().log_dir().join("log.1"), &bytes);
+        let vfs: Arc<dyn Vfs> = Arc::new(files);
+        load(&vfs).map(|(recovered, _)| recovered.last_zxid).ok()
+    };
+    let wrong_magic = |log: &mut [u8]| log[0] ^= 1;
+    let wrong_checksums = |log: &mut [u8]| {
+        wrong_checksum(&mut log[offset_of(2)..]);
+        wrong_checksum(&mut log[offset_of(3)..]);
+    };
+    for damage in [&wrong_magic as &dyn Fn(&mut [u8]), &wrong_checksums] {
+        assert_eq!(start(&[1, 2, 4, 7], damage), None);
+        assert_eq!(start(&[1, 2, 3, 4], damage), Some(Zxid(6)));
+    }
+}
+
+fn records(zxids: &[i64]) -> Vec<Vec<u8>> {
+    zxids.iter().map(|zxid| txn_bytes(*zxid, b"x")).collect()
+}
+
+/// Where the record with this index starts.
+fn offset_of(index: usize) -> usize {
+    log_bytes(&records(&vec![1; index])).len()
+}
+
+/// A preallocated log of 1 to 7, changed from the record of 5 on, and then the log `next`.
+fn crashed_disk(snapshot: i64, crash: fn(&mut Vec<u8>), next: &[i64]) -> Arc<dyn Vfs> {
+    let mut bytes = log_bytes(&records(&[1, 2, 3, 4, 5, 6, 7]));
+    bytes.resize(4096, 0);
+    crash(&mut bytes);
+    let files = disk(snapshot, &[next]);
+    files.put(dirs().log_dir().join("log.1"), &bytes);
+    Arc::new(files)
+}
+
+fn half_a_record(log: &mut [u8]) {
+    log[offset_of(4) + 30..].fill(0);
+}
+
+fn lost_record(log: &mut [u8]) {
+    log[offset_of(4)..offset_of(5)].fill(0);
+}
+
+#[test]
+fn java_may_have_restarted_after_a_torn_batch_without_a_snapshot() {
+    for snapshot in 0..=4 {
+        for next in [[5, 6], [EPOCH_2 + 1, EPOCH_2 + 2]] {
+            let (_, seen) = load(&crashed_disk(snapshot, |log| half_a_record(log), &next)).unwrap();
+            assert_eq!(seen.zxids()[3..], [4, next[0], next[1]], "{snapshot}");
+        }
+        let (_, seen) = load(&crashed_disk(snapshot, |log| lost_record(log), &[5, 6])).unwrap();
+        assert_eq!(seen.zxids(), [1, 2, 3, 4, 5, 6], "{snapshot}");
+    }
+    let vfs = crashed_disk(0, |log| half_a_record(log), &[EPOCH_2 + 1]);
+    truncate(&vfs, &dirs(), Zxid(4), &RecoveryOptions::default()).unwrap();
+    assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4]);
+}
+
+#[test]
+fn damage_that_the_next_log_does_not_explain_is_refused() {
+    let is_refused = |crash, next: &[i64]| load(&crashed_disk(0, crash, next)).is_err();
+    assert!(is_refused(|log| half_a_record(log), &[8]));
+    assert!(is_refused(|log| lost_record(log), &[8]));
+    assert!(is_refused(|log| lost_record(log), &[EPOCH_2 + 1]));
+    assert!(is_refused(|log| log.truncate(offset_of(4) + 30), &[EPOCH_2 + 1]));
+    assert!(is_refused(|log| wrong_checksum(&mut log[offset_of(4)..]), &[5, 6]));
 }

@@ -1,4 +1,4 @@
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
 use proto::Zxid;
@@ -24,13 +24,16 @@ pub struct TornTail {
 /// Java has logged twice, only the first copy comes.
 ///
 /// The chain is read-only. What a crash left at the very end is reported ([`LogChain::torn`],
-/// [`LogChain::unfinished`]); the same anywhere else is [`Error::DamagedLog`].
+/// [`LogChain::unfinished`]); the same anywhere else is [`Error::DamagedLog`], unless Java has
+/// restarted after it ([`Tail::Abandoned`]).
 #[derive(Debug)]
 pub struct LogChain<'a> {
     vfs: &'a dyn Vfs,
     limits: Limits,
     files: VecDeque<NamedFile>,
     strays: Vec<NamedFile>,
+    abandoned: BTreeSet<Zxid>,
+    has_abandoned_tail: bool,
     reader: Option<LogReader>,
     repeats: Repeats<'a>,
     skipped_repeats: u64,
@@ -53,13 +56,16 @@ impl<'a> LogChain<'a> {
             }
             files.pop_back();
         }
-        let Selection { logs, strays } = select_logs(vfs, files.make_contiguous(), after, limits);
+        let Selection { logs, strays, abandoned } =
+            select_logs(vfs, files.make_contiguous(), after, limits);
         let repeats = Repeats::new(vfs, after, limits);
         Ok(LogChain {
             vfs,
             limits,
             files: logs.into(),
             strays,
+            abandoned,
+            has_abandoned_tail: false,
             reader: None,
             repeats,
             skipped_repeats: 0,
@@ -85,6 +91,7 @@ impl<'a> LogChain<'a> {
             let Some(file) = self.files.pop_front() else { return Ok(None) };
             let mut reader = self.open_file(&file)?;
             reader.is_copy = self.is_copy;
+            reader.set_next_log(self.files.front());
             self.reader = Some(reader);
         }
         // Just seen to be there.
@@ -109,6 +116,16 @@ impl<'a> LogChain<'a> {
         &self.strays
     }
 
+    /// The records that are passed over, because a later epoch has begun without them.
+    pub fn abandoned(&self) -> &BTreeSet<Zxid> {
+        &self.abandoned
+    }
+
+    /// Whether the files so far have records that are left out because of what later logs hold.
+    pub(crate) fn has_left_out_records(&self) -> bool {
+        self.has_abandoned_tail || !self.abandoned.is_empty() || !self.strays.is_empty()
+    }
+
     /// How many records so far were second copies.
     pub fn skipped_repeats(&self) -> u64 {
         self.skipped_repeats
@@ -117,11 +134,13 @@ impl<'a> LogChain<'a> {
     fn has_record(&mut self) -> Result<bool> {
         let Some(reader) = &mut self.reader else { return Ok(false) };
         while let Some((path, record)) = reader.peek()? {
-            if !self.repeats.is_repeat(path, record)? {
-                return Ok(true);
+            if !self.abandoned.contains(&record.zxid) {
+                if !self.repeats.is_repeat(path, record)? {
+                    return Ok(true);
+                }
+                self.skipped_repeats += 1;
             }
             reader.take()?;
-            self.skipped_repeats += 1;
         }
         Ok(false)
     }
@@ -138,6 +157,8 @@ impl<'a> LogChain<'a> {
 
     fn close(&mut self, reader: &LogReader) -> Result<()> {
         self.repeats.finish_log(reader);
+        self.has_abandoned_tail |=
+            matches!(reader.tail(), Some(Tail::Abandoned { is_torn: false, .. }));
         let Some(Tail::Torn { offset }) = reader.tail() else { return Ok(()) };
         let path = reader.path().to_path_buf();
         if !self.files.is_empty() {

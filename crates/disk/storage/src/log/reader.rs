@@ -6,6 +6,7 @@ use proto::jute::Limits;
 
 use super::format::{self, FRAME_HEAD, HEADER_LEN, Head, HeaderKind, MARK_LEN};
 use super::tail;
+use crate::names::NamedFile;
 use crate::vfs::{OpenMode, Vfs, VfsFile, read_full};
 use crate::{Error, Result};
 
@@ -37,6 +38,14 @@ pub enum Tail {
         /// Where the last good record ends.
         offset: u64,
     },
+    /// The rest of a batch that Java was writing when it crashed. Java does not truncate that: it
+    /// goes on in the [next log](LogReader::set_next_log).
+    Abandoned {
+        /// Where the last good record ends.
+        offset: u64,
+        /// Whether it would be a torn tail, and not damage, if this were the last log.
+        is_torn: bool,
+    },
 }
 
 /// Reads one transaction log from its start, in memory bounded by the record limit.
@@ -60,6 +69,8 @@ pub struct LogReader {
     tail: Option<Tail>,
     /// See [`super::LogChain::set_is_copy`].
     pub(super) is_copy: bool,
+    /// The name of the log that follows this one.
+    next_log: Option<Zxid>,
 }
 
 impl LogReader {
@@ -97,6 +108,7 @@ impl LogReader {
             last_zxid: Zxid::ZERO,
             tail: None,
             is_copy: false,
+            next_log: None,
         })
     }
 
@@ -104,6 +116,12 @@ impl LogReader {
     #[expect(clippy::should_implement_trait, reason = "the record borrows the reader")]
     pub fn next(&mut self) -> Result<Option<LogRecord<'_>>> {
         Ok(self.take()?.map(|(_, record)| record))
+    }
+
+    /// Tells the reader which log follows this one, which shows whether Java has restarted after a
+    /// crash in this one. See [`Tail::Abandoned`].
+    pub fn set_next_log(&mut self, next: Option<&NamedFile>) {
+        self.next_log = next.map(|log| log.zxid);
     }
 
     /// Discards what was read ahead, so that records appended since then are found.
@@ -193,22 +211,6 @@ impl LogReader {
         Ok(self.unread.len() >= n)
     }
 
-    /// Whether a wrong checksum or length ends the log where records after `zxid` are, or would be.
-    /// Other unreadable bytes may be left from a crash: Java goes on with the next log at those.
-    pub(super) fn may_hide_records_after(mut self, zxid: Zxid) -> bool {
-        let mut highest = Zxid::ZERO;
-        loop {
-            match self.next() {
-                Ok(Some(record)) => highest = highest.max(record.zxid),
-                Ok(None) => return false,
-                Err(_) => break,
-            }
-        }
-        let tail = self.unreadable_after(zxid);
-        tail.has_wrong_checksum_or_length().unwrap_or(true)
-            && (highest >= zxid || tail.has_later_record().unwrap_or(true))
-    }
-
     fn unreadable_after(&self, last_zxid: Zxid) -> tail::Unreadable<'_> {
         tail::Unreadable {
             file: &*self.file,
@@ -222,6 +224,9 @@ impl LogReader {
     fn classify_tail(&self) -> Result<Tail> {
         let tail = self.unreadable_after(self.last_zxid);
         let verdict = tail.classify().map_err(Error::io("read", &self.path))?;
+        if self.is_abandoned(&tail, &verdict).map_err(Error::io("read", &self.path))? {
+            return Ok(Tail::Abandoned { offset: self.offset, is_torn: verdict.is_ok() });
+        }
         if verdict.is_err()
             && self.is_copy
             && tail.ends_in_zero().map_err(Error::io("read", &self.path))?
@@ -234,6 +239,58 @@ impl LogReader {
             reason,
         })
     }
+
+    fn is_abandoned(
+        &self,
+        tail: &tail::Unreadable<'_>,
+        verdict: &Result<Tail, String>,
+    ) -> io::Result<bool> {
+        let Some(next_log) = self.next_log.filter(|_| !self.marked) else { return Ok(false) };
+        match verdict {
+            Ok(Tail::Clean { .. }) => Ok(false),
+            // The next log has every zxid from here on. At other damage Java would not have started.
+            _ if next_log == self.last_zxid.next() => Ok(!tail.has_wrong_checksum_or_length()?),
+            // A new epoch may follow any record, so only what a crash leaves may be passed over.
+            Ok(_) => tail.ends_in_padding(),
+            Err(_) => Ok(false),
+        }
+    }
+}
+
+/// Whether `log` has damage at which Java refuses to start, where records after `zxid` are or may
+/// be. Other unreadable bytes may be left from a crash: Java goes on with the next log at those.
+pub(super) fn may_hide_records_after(
+    vfs: &dyn Vfs,
+    log: &NamedFile,
+    zxid: Zxid,
+    limits: Limits,
+) -> bool {
+    let mut reader = match LogReader::open(vfs, &log.path, limits) {
+        Ok(reader) => reader,
+        Err(Error::NotALog { .. } | Error::DamagedLog { .. }) => {
+            let Ok(file) = vfs.open(&log.path, OpenMode::Read) else { return true };
+            let records = tail::Unreadable {
+                file: &*file,
+                at: HEADER_LEN as u64,
+                marked: false,
+                payload_max: limits.record_max_bytes() + MARK_LEN,
+                last_zxid: zxid,
+            };
+            return records.has_later_record().unwrap_or(true);
+        }
+        Err(_) => return false,
+    };
+    let mut highest = Zxid::ZERO;
+    loop {
+        match reader.next() {
+            Ok(Some(record)) => highest = highest.max(record.zxid),
+            Ok(None) => return false,
+            Err(_) => break,
+        }
+    }
+    let tail = reader.unreadable_after(zxid);
+    tail.has_wrong_checksum_or_length().unwrap_or(true)
+        && (highest >= zxid || tail.has_later_record().unwrap_or(true))
 }
 
 fn record_in(frame: &[u8], offset: u64, marked: bool) -> LogRecord<'_> {

@@ -1,9 +1,11 @@
 //! Which logs hold the records after a zxid.
 //!
-//! Reading begins with the last log named at or below the next zxid (`FileTxnLog.getLogFiles`).
-//! Java may have begun that one with second copies, so an earlier log that adds later transactions
-//! is read too, unless it is a stray. A stray contradicts the logs that are read, or nothing
-//! links it to them.
+//! Reading begins with the last log named at or below the next zxid. Java may have begun that one
+//! with a repeated or a late record, so an earlier log can hold later transactions. Two rules
+//! decide about those:
+//!
+//! 1. An earlier log belongs to the history if it is linked to the other logs and contradicts none.
+//! 2. Its records count, except those beyond the end of an epoch that has ended.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +13,7 @@ use proto::Zxid;
 use proto::jute::Limits;
 
 use super::format::zxid_in;
-use super::reader::LogReader;
+use super::reader::{LogReader, may_hide_records_after};
 use super::repeats::Header;
 use crate::names::NamedFile;
 use crate::vfs::Vfs;
@@ -23,197 +25,221 @@ const LONG_LOGS_MAX: usize = 2;
 const LONG_LOG_RECORDS: usize = 10_000;
 
 /// The result of [`select_logs`].
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Selection {
     /// The logs to read, oldest first.
     pub logs: Vec<NamedFile>,
-    /// Logs with later zxids that belong to another history.
+    /// Logs with later zxids, none of which is part of the history.
     pub strays: Vec<NamedFile>,
+    /// Records in `logs` to pass over, because a later epoch has begun without them.
+    pub abandoned: BTreeSet<Zxid>,
 }
 
 /// Selects those of `logs` that are needed for the records after `after`.
 pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limits) -> Selection {
     let named = logs.iter().rposition(|log| log.zxid <= after.next()).unwrap_or(0);
+    let all_from = |first: usize| Selection { logs: logs[first..].to_vec(), ..Default::default() };
+    // Oxkeeper's logs leave nothing out: each goes on from the highest zxid.
+    let is_from_java = |log: &&NamedFile| {
+        LogReader::open(vfs, &log.path, limits).is_ok_and(|reader| !reader.is_own())
+    };
+    if named == 0 || !is_from_java(&&logs[named]) {
+        return all_from(named);
+    }
+    // Java begins with this log (`FileTxnLog.getLogFiles`), and refuses to start at damage in it.
     let first_for_java = logs.iter().rfind(|log| log.zxid <= after);
-    let search = Search { vfs, limits, after, later: &logs[named..], first_for_java };
-    if named == 0 || !search.is_from_java(&logs[named]) {
-        return Selection { logs: logs[named..].to_vec(), strays: Vec::new() };
-    }
     let previous = &logs[named - 1];
-    if first_for_java == Some(previous) && search.has_unreadable_later_records(previous) {
-        // Reading it reports the damage, at which Java stops too.
-        return Selection { logs: logs[named - 1..].to_vec(), strays: Vec::new() };
+    if first_for_java == Some(previous) && may_hide_records_after(vfs, previous, after, limits) {
+        return all_from(named - 1);
     }
-    let nearby = &logs[named.saturating_sub(EARLIER_LOGS_MAX)..=named];
-    let mut accepted = vec![&logs[named]];
-    let mut strays = Vec::new();
-    for log in search.candidates(&nearby[..nearby.len() - 1]) {
-        match search.judge(log, &accepted, nearby) {
-            Verdict::Redundant => {}
-            Verdict::Stray => strays.push(log.clone()),
-            Verdict::Needed => accepted.push(log),
+    let (candidates, covered): (Vec<_>, Vec<_>) = read_nearby(vfs, &logs[..named], limits)
+        .into_iter()
+        .partition(|log| log.zxids_after(after).next().is_some());
+    if candidates.is_empty() {
+        return all_from(named);
+    }
+    let later = logs[named..].iter().take_while(is_from_java);
+    let later = later.map(|log| Log::read(vfs, log, limits)).collect();
+    let mut history = History { after, first_for_java, later, linked: Vec::new(), covered };
+    let unlinked = history.link(candidates);
+    history.select(logs, &unlinked)
+}
+
+/// Reads the last of the `earlier` logs, newest first.
+fn read_nearby<'a>(vfs: &dyn Vfs, earlier: &'a [NamedFile], limits: Limits) -> Vec<Log<'a>> {
+    let mut nearby = Vec::new();
+    let mut long_logs = 0;
+    for file in earlier.iter().rev().take(EARLIER_LOGS_MAX) {
+        let log = Log::read(vfs, file, limits);
+        if log.records.len() >= LONG_LOG_RECORDS {
+            long_logs += 1;
+        }
+        nearby.push(log);
+        if long_logs == LONG_LOGS_MAX {
+            break;
         }
     }
-    let without_strays = logs.iter().filter(|log| !strays.contains(log));
-    let logs = without_strays.skip_while(|log| !accepted.contains(log)).cloned().collect();
-    Selection { logs, strays }
+    nearby
 }
 
-/// The records of one log.
-type Records = BTreeMap<Zxid, Header>;
-
-enum Verdict {
-    Needed,
-    Redundant,
-    Stray,
-}
-
-struct Search<'a> {
-    vfs: &'a dyn Vfs,
-    limits: Limits,
+/// The logs that are known to belong together.
+struct History<'a> {
     after: Zxid,
-    /// The logs that are read in any case.
-    later: &'a [NamedFile],
-    /// Java begins with this log, which may be the one before `later`.
     first_for_java: Option<&'a NamedFile>,
+    /// Java's logs that are read in any case, oldest first.
+    later: Vec<Log<'a>>,
+    /// Earlier logs with records beyond `after` that belong to this history.
+    linked: Vec<Log<'a>>,
+    /// Earlier logs that end at or before `after`.
+    covered: Vec<Log<'a>>,
 }
 
-impl Search<'_> {
-    /// Those of the `earlier` logs that have later zxids, newest first.
-    fn candidates<'l>(&self, earlier: &'l [NamedFile]) -> Vec<&'l NamedFile> {
-        let mut found = Vec::new();
-        let mut long_logs = 0;
-        for log in earlier.iter().rev() {
-            let zxids: Vec<_> = self.headers(log).map(|header| zxid_in(&header)).collect();
-            if zxids.iter().any(|zxid| *zxid > self.after) {
-                found.push(log);
-            }
-            if zxids.len() >= LONG_LOG_RECORDS {
-                long_logs += 1;
-            }
-            if long_logs == LONG_LOGS_MAX {
-                break;
-            }
+impl<'a> History<'a> {
+    /// Takes in the candidates that belong to this history (rule 1), and returns the others.
+    fn link(&mut self, mut candidates: Vec<Log<'a>>) -> Vec<Log<'a>> {
+        let all = self.later.iter().chain(&self.covered).chain(&candidates);
+        let logged: BTreeSet<Zxid> = all.flat_map(|log| log.records.keys().copied()).collect();
+        // One candidate can be the link for another.
+        while let Some(at) = candidates.iter().position(|log| self.admits(log, &logged)) {
+            self.linked.push(candidates.remove(at));
         }
-        found
+        candidates
     }
 
-    fn judge(&self, log: &NamedFile, accepted: &[&NamedFile], nearby: &[NamedFile]) -> Verdict {
-        let records: Records = self.headers(log).map(|it| (zxid_in(&it), it)).collect();
-        let known: BTreeSet<Header> = accepted.iter().flat_map(|it| self.headers(it)).collect();
-        let is_new = |header: &&Header| zxid_in(*header) > self.after && !known.contains(*header);
-        let added: Vec<Zxid> =
-            records.values().filter(is_new).map(|header| zxid_in(header)).collect();
-        if added.is_empty() {
-            return Verdict::Redundant;
+    fn admits(&self, log: &Log<'_>, logged: &BTreeSet<Zxid>) -> bool {
+        let read = || self.later.iter().chain(&self.linked);
+        if read().any(|other| log.contradicts(other)) {
+            return false;
         }
-        let is_read_by_java = self.first_for_java == Some(log);
-        // What Java does not read must fit the repeats of all earlier logs, not only its own.
-        let earlier = nearby.iter().filter(|it| !self.later.contains(it));
-        let in_earlier = earlier.flat_map(|it| self.headers(it)).map(|it| zxid_in(&it)).collect();
-        let in_log = records.keys().copied().collect();
-        let is_own = !self.is_from_java(log);
-        let candidate =
-            Candidate { records: &records, logged_before: &in_log, is_own, after: self.after };
-        let unread = Candidate { logged_before: &in_earlier, ..candidate };
-        if !is_read_by_java && unread.contradicts(self.later_headers(), Some(self.after)) {
-            return Verdict::Stray;
+        if read().chain(&self.covered).any(|other| log.shares_a_record_with(other)) {
+            return true;
+        }
+        // The remaining links are weak, and must not let in a renamed file or a foreign one.
+        let has_its_own_name = log.records.contains_key(&log.file.zxid);
+        if !has_its_own_name || self.covered.iter().any(|other| log.contradicts(other)) {
+            return false;
         }
         // An empty log still has the name of the record that it was to begin with.
-        let has_name = accepted.iter().any(|it| records.contains_key(&it.zxid));
-        if known.is_empty() && (is_read_by_java || has_name) {
-            return Verdict::Needed;
+        let is_named_by = |other: &Log<'_>| log.records.contains_key(&other.file.zxid);
+        self.first_for_java == Some(log.file)
+            || read().any(is_named_by)
+            || log.has_a_hole_filled_by(logged)
+    }
+
+    /// The records of the linked logs beyond the end of an epoch that has ended (rule 2).
+    ///
+    /// An epoch ends with the last record that Java would apply in sequence, or that shares a log
+    /// with the start of a later epoch. A leader sends a follower all that is committed, so what
+    /// lies beyond that was only proposed.
+    fn abandoned(&self) -> BTreeSet<Zxid> {
+        let mut kept: BTreeSet<Zxid> = self.zxids_of(&self.later).collect();
+        let newest_epoch = kept.last().map_or(0, |zxid| zxid.epoch());
+        let in_sequence = self.in_sequence();
+        for log in &self.linked {
+            let is_read_by_java = self.first_for_java == Some(log.file);
+            let begun_epoch = log.last_begun_epoch();
+            kept.extend(log.zxids_after(self.after).filter(|zxid| {
+                zxid.epoch() < begun_epoch || (is_read_by_java && in_sequence.contains(zxid))
+            }));
         }
-        if accepted.iter().any(|other| candidate.contradicts(self.headers(other), None)) {
-            return Verdict::Stray;
-        }
-        let others = || nearby.iter().filter(|it| *it != log).flat_map(|it| self.headers(it));
-        let elsewhere: BTreeSet<Zxid> =
-            others().chain(self.later_headers()).map(|header| zxid_in(&header)).collect();
-        let read = known.iter().copied().chain(self.later_headers());
-        let last_epoch = read.map(|header| zxid_in(&header).epoch()).max();
-        // A later epoch has begun, and the record before this one is in no other log.
-        let is_abandoned = |zxid: &Zxid| {
-            let previous = Zxid(zxid.0 - 1);
-            let continues =
-                zxid.counter() <= 1 || previous == self.after || elsewhere.contains(&previous);
-            Some(zxid.epoch()) < last_epoch && !continues
+        let is_beyond_its_epoch = |zxid: &Zxid| {
+            let next_kept = kept.range(zxid..).next();
+            zxid.epoch() < newest_epoch && next_kept.is_some_and(|it| it.epoch() > zxid.epoch())
         };
-        if added.iter().all(is_abandoned) {
-            return Verdict::Stray;
+        self.zxids_of(&self.linked).filter(is_beyond_its_epoch).collect()
+    }
+
+    /// The zxids that have no hole before them in their epoch.
+    fn in_sequence(&self) -> BTreeSet<Zxid> {
+        let all: BTreeSet<Zxid> =
+            self.zxids_of(&self.later).chain(self.zxids_of(&self.linked)).collect();
+        let mut in_sequence = BTreeSet::new();
+        let mut last = self.after;
+        for zxid in all {
+            if zxid == last.next() || begins_epoch(zxid) {
+                in_sequence.insert(zxid);
+                last = zxid;
+            }
         }
-        if others().any(|other| records.get(&zxid_in(&other)) == Some(&other)) {
-            return Verdict::Needed;
+        in_sequence
+    }
+
+    fn zxids_of(&self, logs: &[Log<'_>]) -> impl Iterator<Item = Zxid> {
+        logs.iter().flat_map(|log| log.zxids_after(self.after))
+    }
+
+    /// Begins with the oldest linked log that adds a record to the newer ones.
+    fn select(mut self, logs: &[NamedFile], unlinked: &[Log<'_>]) -> Selection {
+        let all_abandoned = self.abandoned();
+        let mut strays: Vec<_> = unlinked.iter().map(|log| log.file.clone()).collect();
+        let mut abandoned = BTreeSet::new();
+        let Some(named) = self.later.first() else {
+            // A purge has removed the log meanwhile. Whoever reads on finds the gap.
+            return Selection { logs: logs.to_vec(), ..Default::default() };
+        };
+        let mut first = named.file;
+        let mut known: BTreeSet<Zxid> = named.zxids_after(self.after).collect();
+        self.linked.sort_by_key(|log| log.file.zxid);
+        for log in self.linked.iter().rev() {
+            let (left_out, added): (Vec<Zxid>, Vec<Zxid>) = log
+                .zxids_after(self.after)
+                .filter(|zxid| !known.contains(zxid))
+                .partition(|zxid| all_abandoned.contains(zxid));
+            if !added.is_empty() {
+                first = log.file;
+                known.extend(added);
+                abandoned.extend(left_out);
+            } else if !left_out.is_empty() {
+                strays.push(log.file.clone());
+            }
         }
-        // Threads that append in turns spread one history over logs that have no zxid in common.
-        let is_disjoint = others().all(|other| !records.contains_key(&zxid_in(&other)));
-        let is_linked = is_disjoint
-            && records.contains_key(&log.zxid)
-            && (is_read_by_java || candidate.has_hole_filled_by(&elsewhere));
-        if is_linked { Verdict::Needed } else { Verdict::Stray }
+        let logs = logs.iter().skip_while(|log| *log != first);
+        let logs = logs.filter(|log| !strays.contains(log)).cloned().collect();
+        Selection { logs, strays, abandoned }
     }
+}
 
-    /// Ends at Oxkeeper's logs, which leave nothing out: they go on from the highest zxid.
-    fn later_headers(&self) -> impl Iterator<Item = Header> {
-        let from_java = self.later.iter().take_while(|log| self.is_from_java(log));
-        from_java.flat_map(|log| self.headers(log))
-    }
+/// The readable records of one log.
+struct Log<'a> {
+    file: &'a NamedFile,
+    records: BTreeMap<Zxid, Header>,
+}
 
-    fn has_unreadable_later_records(&self, log: &NamedFile) -> bool {
-        self.open(log).is_some_and(|reader| reader.may_hide_records_after(self.after))
-    }
-
-    fn is_from_java(&self, log: &NamedFile) -> bool {
-        self.open(log).is_some_and(|reader| !reader.is_own())
-    }
-
+impl<'a> Log<'a> {
     /// Ends at damage, which is reported by whoever reads the log for its records.
-    fn headers(&self, log: &NamedFile) -> impl Iterator<Item = Header> {
-        let mut reader = self.open(log);
-        std::iter::from_fn(move || reader.as_mut()?.next().ok()??.txn.first_chunk().copied())
+    fn read(vfs: &dyn Vfs, file: &'a NamedFile, limits: Limits) -> Self {
+        let mut reader = LogReader::open(vfs, &file.path, limits).ok();
+        let next = || reader.as_mut()?.next().ok()??.txn.first_chunk().copied();
+        let records = std::iter::from_fn(next).map(|it: Header| (zxid_in(&it), it)).collect();
+        Log { file, records }
     }
 
-    fn open(&self, log: &NamedFile) -> Option<LogReader> {
-        LogReader::open(self.vfs, &log.path, self.limits).ok()
-    }
-}
-
-/// An earlier log with records beyond `after`.
-struct Candidate<'a> {
-    records: &'a Records,
-    /// A record with one of these zxids in a later log is a repeat.
-    logged_before: &'a BTreeSet<Zxid>,
-    is_own: bool,
-    after: Zxid,
-}
-
-impl Candidate<'_> {
-    /// Whether `headers` have another record at one of its zxids, or begin a new epoch without one.
-    fn contradicts(
-        &self,
-        mut headers: impl Iterator<Item = Header>,
-        mut previous: Option<Zxid>,
-    ) -> bool {
-        headers.any(|header| {
-            let zxid = zxid_in(&header);
-            let epoch_end = previous.replace(zxid).filter(|it| it.epoch() < zxid.epoch());
-            self.records.get(&zxid).is_some_and(|it| *it != header)
-                || epoch_end.is_some_and(|end| self.has_dropped_between(end, zxid))
-        })
+    fn zxids_after(&self, after: Zxid) -> impl Iterator<Item = Zxid> {
+        self.records.range(after.next()..).map(|(zxid, _)| *zxid)
     }
 
-    fn has_dropped_between(&self, end: Zxid, next: Zxid) -> bool {
-        // A record that only comes late does not tell where its epoch has ended.
-        let is_repeat = end <= self.after || self.logged_before.contains(&end);
-        // Oxkeeper logs a new epoch only after records that were committed.
-        let is_settled = self.is_own && self.records.contains_key(&next);
-        let last = self.records.range(..next).next_back().map(|(zxid, _)| *zxid);
-        is_repeat && !is_settled && last.is_some_and(|it| it > end && it.epoch() < next.epoch())
+    fn contradicts(&self, other: &Log<'_>) -> bool {
+        let differs = |(zxid, header)| other.records.get(zxid).is_some_and(|it| it != header);
+        self.records.iter().any(differs)
     }
 
-    fn has_hole_filled_by(&self, others: &BTreeSet<Zxid>) -> bool {
+    fn shares_a_record_with(&self, other: &Log<'_>) -> bool {
+        self.records.iter().any(|(zxid, header)| other.records.get(zxid) == Some(header))
+    }
+
+    /// Threads that append in turns spread one history over logs that have no zxid in common.
+    fn has_a_hole_filled_by(&self, logged: &BTreeSet<Zxid>) -> bool {
         let neighbours = self.records.keys().zip(self.records.keys().skip(1));
         let mut holes = neighbours.map(|(before, next)| before.next().0..next.0);
-        holes.any(|mut hole| !hole.is_empty() && hole.all(|zxid| others.contains(&Zxid(zxid))))
+        holes.any(|mut hole| !hole.is_empty() && hole.all(|zxid| logged.contains(&Zxid(zxid))))
     }
+
+    /// The latest epoch whose first record is in this log, or 0.
+    fn last_begun_epoch(&self) -> u32 {
+        self.records.keys().rfind(|zxid| begins_epoch(**zxid)).map_or(0, |zxid| zxid.epoch())
+    }
+}
+
+fn begins_epoch(zxid: Zxid) -> bool {
+    zxid.counter() <= 1
 }

@@ -79,9 +79,26 @@ impl Unreadable<'_> {
         Ok(self.is_whole(&frame) || frame.first_chunk().map(Head::parse).is_some_and(is_impossible))
     }
 
-    /// Whether a readable record with a zxid above `last_zxid` follows.
+    /// Whether a record with a zxid above `last_zxid` follows, even one with a wrong checksum.
     pub(super) fn has_later_record(&self) -> io::Result<bool> {
-        Ok(self.search(self.at)?.next_record.is_some())
+        let mut at = self.at;
+        loop {
+            let frame = self.frame(at)?;
+            if !self.is_whole(&frame) {
+                return Ok(self.search(self.at)?.next_record.is_some());
+            }
+            if self.may_follow(&frame[FRAME_HEAD..]) {
+                return Ok(true);
+            }
+            at += frame.len() as u64;
+        }
+    }
+
+    /// Whether the record ends in the preallocated zeros, as after a crash. A file that was cut
+    /// short ends before that.
+    pub(super) fn ends_in_padding(&self) -> io::Result<bool> {
+        let frame = self.frame(self.at)?;
+        Ok(self.claimed_end(&frame) <= self.file.len()? && frame.last() == Some(&0))
     }
 
     /// Whether the record's end was not written yet, which Java takes for the end of the log.

@@ -19,6 +19,9 @@ impl Recovery<'_> {
         chain.set_is_copy(self.provenance == Provenance::Copied);
         let strays = chain.strays().iter();
         self.notes.extend(strays.map(|log| Note::IgnoredStray { path: log.path.clone() }));
+        if let Some(first) = chain.abandoned().first().copied() {
+            self.notes.push(Note::SkippedAbandoned { first, count: chain.abandoned().len() });
+        }
         let mut is_sorted = false;
         while let Some((path, record)) = chain.next()? {
             if is_sorted && record.zxid <= replayed.last {
