@@ -2,6 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::{Entry, FileId, Lock, OpenMode, Vfs, VfsFile};
@@ -42,6 +43,8 @@ pub enum Fault {
 #[derive(Debug, Default)]
 struct State {
     inodes: Vec<Inode>,
+    /// The last identity of a file. All images of a disk share it, so none is given out twice.
+    last_identity: Arc<AtomicU64>,
     dirs: BTreeMap<PathBuf, Dir>,
     locks: BTreeMap<PathBuf, String>,
     calls: u64,
@@ -52,6 +55,7 @@ struct State {
 
 #[derive(Debug, Clone, Default)]
 struct Inode {
+    identity: u64,
     durable: Vec<u8>,
     current: Vec<u8>,
     pending: Vec<FileOp>,
@@ -130,7 +134,8 @@ impl MemVfs {
         let state = self.state();
         let mut rng = Rng(if let Crash::Torn(seed) = how { seed } else { 0 });
         let dirs = state.dirs.iter().map(|(path, dir)| (path.clone(), dir.after(how, &mut rng)));
-        let mut after = State { dirs: dirs.collect(), ..State::default() };
+        let last_identity = Arc::clone(&state.last_identity);
+        let mut after = State { dirs: dirs.collect(), last_identity, ..State::default() };
         let live = after.live();
         let inodes = state.inodes.iter().enumerate().map(|(id, inode)| {
             if live.contains(&id) { inode.after(how, &mut rng) } else { Inode::default() }
@@ -149,14 +154,12 @@ impl MemVfs {
     pub fn put(&self, path: impl AsRef<Path>, bytes: &[u8]) {
         let mut state = self.state();
         let (dir, name) = split(path.as_ref());
-        let id = state.find(path.as_ref()).unwrap_or_else(|_| {
-            state.inodes.push(Inode::default());
-            state.inodes.len() - 1
-        });
+        let id = state.find(path.as_ref()).unwrap_or_else(|_| state.add_inode());
         let bytes = bytes.to_vec();
-        let puts = state.inodes[id].puts + 1;
+        let Inode { identity, puts, .. } = state.inodes[id];
+        let puts = puts + 1;
         state.inodes[id] =
-            Inode { puts, durable: bytes.clone(), current: bytes, ..Inode::default() };
+            Inode { identity, puts, durable: bytes.clone(), current: bytes, ..Inode::default() };
         let dir = state.dirs.entry(dir).or_default();
         dir.durable.insert(name.clone(), id);
         dir.current.insert(name, id);
@@ -177,7 +180,7 @@ impl Vfs for MemVfs {
                 let (dir, name) = split(path);
                 let id = state.inodes.len();
                 state.dir(&dir)?.apply(DirOp::Link(name, id));
-                state.inodes.push(Inode::default());
+                state.add_inode();
                 return Ok(self.file(id));
             }
             Err(error) => return Err(error),
@@ -214,7 +217,7 @@ impl Vfs for MemVfs {
     fn file_id(&self, path: &Path) -> io::Result<FileId> {
         let state = self.state();
         let id = state.find(path)?;
-        Ok(FileId { identity: id as u64 + 1, change: state.inodes[id].puts })
+        Ok(FileId { identity: state.inodes[id].identity, change: state.inodes[id].puts })
     }
 
     fn is_writable(&self, dir: &Path) -> bool {
@@ -367,6 +370,13 @@ impl VfsFile for MemFile {
 }
 
 impl State {
+    /// Returns the index of a new, empty file.
+    fn add_inode(&mut self) -> usize {
+        let identity = self.last_identity.fetch_add(1, Ordering::Relaxed) + 1;
+        self.inodes.push(Inode { identity, ..Inode::default() });
+        self.inodes.len() - 1
+    }
+
     /// Counts a call and returns its injected failure, if any.
     fn call(&mut self) -> io::Result<()> {
         let call = self.calls;
@@ -436,7 +446,8 @@ impl Inode {
             Crash::KeepAll => self.current.clone(),
             Crash::Torn(_) => self.torn(rng),
         };
-        Inode { durable: content.clone(), current: content, puts: self.puts, ..Inode::default() }
+        let Inode { identity, puts, .. } = *self;
+        Inode { identity, puts, durable: content.clone(), current: content, ..Inode::default() }
     }
 
     /// Each sector shows its content at some moment since the last sync, so does the length.

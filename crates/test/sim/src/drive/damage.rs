@@ -201,16 +201,9 @@ impl Drive {
         let path = self.files.dirs.snap_dir().join(STATE_FILE);
         let source = if has_later_state { &self.vfs } else { &vfs };
         let state = source.read(&path).ok()?;
-        let original = source.file_id(&path).ok()?.identity;
         self.replace_files(vfs);
-        // A real copy has a new time of creation, but the image numbers new files as the live disk did.
-        loop {
-            self.delete(&path)?;
-            self.vfs.put(&path, &state);
-            if self.vfs.file_id(&path).ok()?.identity != original {
-                break;
-            }
-        }
+        self.delete(&path)?;
+        self.vfs.put(&path, &state);
         self.record = record;
         self.record.lose_history();
         self.is_copy = true;
