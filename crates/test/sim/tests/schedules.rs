@@ -98,6 +98,7 @@ schedules! {
     damage_majority
     damage_other_ensemble
     damage_other_ensemble_leader
+    damage_other_ensemble_supersedes
     damage_state_file_follower
     damage_state_files
     damage_state_files_observer

@@ -129,6 +129,14 @@ impl Record {
         self.wiped = integrity != Integrity::Intact || self.is_foreign;
     }
 
+    /// Another ensemble has taken over. An intact disk is foreign unless it is of that ensemble.
+    pub(crate) fn set_foreign(&mut self, is_foreign: bool) {
+        if self.known_as.integrity == Integrity::Intact && (self.is_foreign || !self.wiped) {
+            self.is_foreign = is_foreign;
+            self.wiped = is_foreign;
+        }
+    }
+
     /// The files give no history.
     pub(super) fn lose_history(&mut self) {
         let (snapshots, wiped) = (std::mem::take(&mut self.snapshots), true);

@@ -32,6 +32,9 @@ impl World {
         {
             let initial = self.machines[&id].disk.record.known.clone();
             self.invariants.initial.insert(epoch, initial);
+            if self.machines[&id].disk.record.is_foreign {
+                self.foreign_disk_leads(id);
+            }
         }
         if let StorageCommand::BeginRepair(reason) = command {
             self.check_repair(id, reason.cause);

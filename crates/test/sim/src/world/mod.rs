@@ -24,6 +24,7 @@ mod play;
 mod reconfig;
 mod state_checks;
 mod step;
+mod superseded;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -91,6 +92,8 @@ pub(crate) struct World {
     diverged: BTreeSet<ServerId>,
     /// Whether one ever was.
     has_wrong_digests: bool,
+    /// Servers to whose data a member has given way.
+    supersedes: BTreeSet<ServerId>,
 }
 
 /// Runs one seed.
@@ -209,6 +212,7 @@ impl World {
             grant: None,
             diverged: BTreeSet::new(),
             has_wrong_digests: false,
+            supersedes: BTreeSet::new(),
             knobs,
         };
         if world.knobs.oracle {

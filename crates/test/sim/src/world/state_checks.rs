@@ -162,7 +162,12 @@ impl World {
     /// No server gives up a history that is right.
     pub(super) fn check_repair(&mut self, id: ServerId, cause: Cause) {
         let is_right = match cause {
-            Cause::MetHistory(_) | Cause::Superseded(_) => true,
+            Cause::MetHistory(_) => true,
+            // Nothing is given up until that server leads, which `foreign_disk_leads` checks.
+            Cause::Superseded(server) => {
+                self.supersedes.insert(server);
+                true
+            }
             Cause::OtherEnsemble { .. } => self.machines[&id].disk.record.is_foreign,
             Cause::Diverged(_) | Cause::FailedCheck => self.diverged.contains(&id),
             Cause::Recovered(..) => self.machines[&id].disk.record.recovery().is_none(),
