@@ -1,4 +1,3 @@
-use std::collections::BTreeSet;
 use std::io::ErrorKind;
 
 use proto::Zxid;
@@ -22,8 +21,6 @@ pub struct LogCursor {
     log: Option<Zxid>,
     /// Logs of another history, which are passed over.
     strays: Vec<NamedFile>,
-    /// Records that were never committed, which are passed over.
-    abandoned: BTreeSet<Zxid>,
     /// The snapshots when reading began, oldest first.
     snapshots: Vec<NamedFile>,
     reader: Option<LogReader>,
@@ -44,7 +41,6 @@ impl LogCursor {
             position: after,
             log: None,
             strays: Vec::new(),
-            abandoned: BTreeSet::new(),
             snapshots: Vec::new(),
             reader: None,
             buffered_upto: Zxid::ZERO,
@@ -99,7 +95,6 @@ impl LogCursor {
         self.buffered_upto = upto;
         loop {
             match self.reader.as_mut().map(LogReader::next).transpose()?.flatten() {
-                Some(record) if self.abandoned.contains(&record.zxid) => {}
                 Some(record) if record.zxid <= self.position => self.previous = Some(record.zxid),
                 Some(record) => {
                     self.record.clear();
@@ -124,7 +119,6 @@ impl LogCursor {
                 let selection =
                     select_logs(&*self.files.vfs, &logs, self.position, self.files.limits);
                 self.strays = selection.strays;
-                self.abandoned = selection.abandoned;
                 self.snapshots = self.files.snapshots()?;
                 selection.logs.into_iter().next()
             }
@@ -133,7 +127,8 @@ impl LogCursor {
         self.log = Some(log.zxid);
         self.reader = match LogReader::open(&*self.files.vfs, &log.path, self.files.limits) {
             Ok(mut reader) => {
-                reader.set_next_log(self.log_after(&logs, log.zxid));
+                let next = self.log_after(&logs, log.zxid);
+                reader.set_next_log(&*self.files.vfs, next, self.files.limits);
                 Some(reader)
             }
             // The next record shows whether anything is missing.

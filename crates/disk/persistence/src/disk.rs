@@ -61,7 +61,7 @@ pub enum ExecuteError {
     Recovery(#[from] RecoveryError),
     /// The leader truncated further back than this server can restore.
     #[error(
-        "the leader truncated the history to {to}, and no snapshot here is that old. The files were \
+        "the leader truncated the history to {to}, which the files here cannot give. They were \
          set aside in {folders}; start this server again and it gets a snapshot from the leader"
     )]
     NoSnapshotToTruncateTo {
@@ -385,7 +385,8 @@ impl Disk {
         match truncate(vfs, dirs, to, recovery) {
             Err(Error::NoSnapshotBelow { .. }) => {
                 self.state.lower(Zxid::ZERO)?;
-                let folders = set_aside(&**vfs, dirs, &format!("no snapshot is as old as {to}"))?;
+                let folders =
+                    set_aside(&**vfs, dirs, &format!("the files cannot be truncated to {to}"))?;
                 Err(ExecuteError::NoSnapshotToTruncateTo { to, folders: names(&folders) })
             }
             result => Ok(result?),

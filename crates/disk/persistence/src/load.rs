@@ -44,7 +44,6 @@ impl Files {
             match note {
                 Note::IgnoredCopy { .. }
                 | Note::IgnoredStray { .. }
-                | Note::SkippedAbandoned { .. }
                 | Note::SkippedSnapshot { .. } => {
                     warn!("{}", note_text(note))
                 }
@@ -103,10 +102,6 @@ fn note_text(note: &Note) -> String {
         }
         Note::SkippedRepeats { count } => format!(
             "skipped {count} transactions that Apache ZooKeeper has logged twice; no data is lost"
-        ),
-        Note::SkippedAbandoned { first, count } => format!(
-            "skipped {count} transactions from {first} on: Apache ZooKeeper has logged them, but \
-             the next epoch has begun without them"
         ),
         Note::SortedLogs { dir } => format!(
             "sorted the transactions in {} that Apache ZooKeeper has logged out of order; no data \

@@ -80,8 +80,9 @@ pub fn remove_before(
     // The log that starts at or before the limit may reach beyond it.
     let all = logs(vfs, &log_dir)?;
     let spanning = all.iter().rfind(|log| log.zxid <= limit).map_or(limit, |log| log.zxid);
-    let needed = log::select_logs(vfs, &all, limit, limits).logs;
-    let first_log = needed.first().map_or(spanning, |log| log.zxid.min(spanning));
+    let selection = log::select_logs(vfs, &all, limit, limits);
+    let needed = selection.depends_on.or(selection.logs.first().map(|log| log.zxid));
+    let first_log = needed.map_or(spanning, |needed| needed.min(spanning));
     // Snapshots first: as long as one is there, so are the logs after it.
     let snapshots = remove_below(vfs, &snap_dir, "snapshot", limit)?;
     let mut removed = remove_below(vfs, &log_dir, "log", first_log)?;

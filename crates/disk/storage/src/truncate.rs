@@ -89,6 +89,10 @@ fn logs_reach(
 ) -> Result<bool> {
     let mut last = from;
     let mut chain = LogChain::open(vfs, dir, from, options.limits)?;
+    // Such records would count again once the logs of the later epoch are gone.
+    if chain.has_abandoned_records() {
+        return Ok(false);
+    }
     while let Some((_, record)) = chain.next()? {
         if record.zxid > to {
             break;
@@ -99,10 +103,6 @@ fn logs_reach(
             }
             last = record.zxid;
         }
-    }
-    // Records that are left out would count again once the later logs are gone.
-    if chain.has_left_out_records() {
-        return Ok(false);
     }
     // The start of an epoch is no record.
     Ok(last == to || to.counter() == 0)

@@ -410,40 +410,55 @@ fn the_repeat_that_ends_an_epoch_may_have_its_first_copy_in_a_third_log() {
 /// 6 may have been committed, although 8 cannot have been applied.
 #[test]
 fn a_log_that_continues_the_history_is_not_left_out_for_a_later_hole() {
-    let (recovered, seen) =
-        load(&directory(4, &[&[1, 2, 3, 4, 6, 8], &[5], &[EPOCH_2 + 1]])).unwrap();
-    assert_eq!(seen.zxids()[4..], [5, 6, EPOCH_2 + 1]);
-    assert!(recovered.notes.contains(&Note::SkippedAbandoned { first: Zxid(8), count: 1 }));
+    assert!(load(&directory(4, &[&[1, 2, 3, 4, 6, 8], &[5], &[EPOCH_2 + 1]])).is_err());
 }
 
 #[test]
-fn an_abandoned_record_does_not_hide_the_others_of_its_log() {
+fn a_log_with_needed_and_abandoned_records_is_refused() {
+    const E1: i64 = EPOCH_2 + 1;
+    let histories: [[&[i64]; 3]; 2] =
+        [[&[1, 2, 5], &[3, 6, EPOCH_2 + 2], &[4, 5, E1]], [&[1, 2, 3, 4, 5, 6, 7], &[4, 6], &[E1]]];
+    for logs in histories {
+        let error = load(&directory(4, &logs)).unwrap_err().to_string();
+        assert!(error.contains("a later epoch has begun without"), "{logs:?}: {error}");
+    }
+}
+
+#[test]
+fn a_late_record_does_not_end_its_epoch() {
     const E1: i64 = EPOCH_2 + 1;
     const E2: i64 = EPOCH_2 + 2;
     let histories: [(&[&[i64]], &[i64]); 3] = [
-        (&[&[1, 2, 5], &[3, 6, E2], &[4, 5, E1]], &[5, E1, E2]),
-        (&[&[1, 2, 3, 4, 5, 6, 7], &[4, 6], &[E1]], &[5, 6, E1]),
-        // The start of the epoch shows that 5 and 6 came before it.
+        (&[&[1, 2, 3, 6], &[4, 5], &[E1]], &[5, 6, E1]),
+        (&[&[1, 2, 3, 4, 5, 7], &[4, 6], &[E1]], &[5, 6, 7, E1]),
         (&[&[1, 2, 3, 5, 6, E1], &[4, E2]], &[5, 6, E1, E2]),
     ];
     for (logs, history) in histories {
-        let vfs = directory(4, logs);
-        for _ in 0..2 {
-            assert_eq!(load(&vfs).unwrap().1.zxids()[4..], *history, "{logs:?}");
-        }
+        assert_eq!(load(&directory(4, logs)).unwrap().1.zxids()[4..], *history, "{logs:?}");
     }
 }
 
 #[test]
 fn a_truncation_does_not_bring_back_an_abandoned_record() {
-    let histories: [(&[&[i64]], i64); 2] = [
-        (&[&[1, 2, 3, 4, 5, 6], &[2], &[3], &[4], &[EPOCH_2 + 1]], 4),
-        (&[&[1, 2, 3, 4, 5, 6, 7], &[4, 6], &[EPOCH_2 + 1]], 6),
-    ];
-    for (logs, to) in histories {
-        let refusal = truncate(&directory(4, logs), &dirs(), Zxid(to), &RecoveryOptions::default());
-        assert!(matches!(refusal, Err(Error::NoSnapshotBelow { .. })), "{logs:?}: {refusal:?}");
-    }
+    let vfs = directory(4, &[&[1, 2, 3, 4, 5, 6], &[2], &[3], &[4], &[EPOCH_2 + 1]]);
+    let refusal = truncate(&vfs, &dirs(), Zxid(4), &RecoveryOptions::default());
+    assert!(matches!(refusal, Err(Error::NoSnapshotBelow { .. })), "{refusal:?}");
+}
+
+#[test]
+fn a_purge_keeps_the_log_that_links_another() {
+    let vfs = directory(4, &[&[1, 2, 4, 5], &[2, 5, 6], &[3, 4]]);
+    remove_before(&*vfs, &dirs(), Zxid(4), Limits::default()).unwrap();
+    assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(6));
+}
+
+#[test]
+fn a_renamed_log_is_linked_by_an_empty_one() {
+    let files = disk(4, &[]);
+    put_log_named(&files, 2, &records(&[3, 4, 5, 6]));
+    put_log_named(&files, 5, &[]);
+    let vfs: Arc<dyn Vfs> = Arc::new(files);
+    assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(6));
 }
 
 #[test]
@@ -454,6 +469,8 @@ fn two_copies_of_a_stray_log_do_not_vouch_for_each_other() {
     put_log_named(&files, 2, &stray);
     let vfs: Arc<dyn Vfs> = Arc::new(files);
     assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(6));
+    truncate(&vfs, &dirs(), Zxid(5), &RecoveryOptions::default()).unwrap();
+    assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(5));
 }
 
 fn wrong_checksum(record: &mut [u8]) {
@@ -560,9 +577,22 @@ fn java_may_have_restarted_after_a_torn_batch_without_a_snapshot() {
         let (_, seen) = load(&crashed_disk(snapshot, |log| lost_record(log), &[5, 6])).unwrap();
         assert_eq!(seen.zxids(), [1, 2, 3, 4, 5, 6], "{snapshot}");
     }
-    let vfs = crashed_disk(0, |log| half_a_record(log), &[EPOCH_2 + 1]);
-    truncate(&vfs, &dirs(), Zxid(4), &RecoveryOptions::default()).unwrap();
-    assert_eq!(load(&vfs).unwrap().1.zxids(), [1, 2, 3, 4]);
+}
+
+/// Recovery cuts what Java has passed, so a tear before a log of Oxkeeper has come later.
+#[test]
+fn only_a_log_of_java_explains_a_torn_batch() {
+    for is_recovered_first in [true, false] {
+        let vfs = crashed_disk(0, |log| half_a_record(log), &[EPOCH_2 + 1]);
+        if is_recovered_first {
+            load(&vfs).unwrap();
+        }
+        truncate(&vfs, &dirs(), Zxid(4), &RecoveryOptions::default()).unwrap();
+        let mut writer = LogWriter::open(vfs.clone(), &dirs().log_dir(), SMALL_LOG);
+        writer.append(Zxid(EPOCH_2 + 1), &txn_bytes(EPOCH_2 + 1, b"x")).unwrap();
+        writer.commit().unwrap();
+        assert_eq!(load(&vfs).is_ok(), is_recovered_first);
+    }
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::names::{self, NamedFile};
 use crate::vfs::Vfs;
 use crate::{Error, Result};
 
-/// The never acknowledged end of the last log.
+/// The never acknowledged end of a log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TornTail {
     /// The log.
@@ -25,7 +25,7 @@ pub struct TornTail {
 ///
 /// The chain is read-only. What a crash left at the very end is reported ([`LogChain::torn`],
 /// [`LogChain::unfinished`]); the same anywhere else is [`Error::DamagedLog`], unless Java has
-/// restarted after it ([`Tail::Abandoned`]).
+/// restarted after it ([`Tail::Resumed`]).
 #[derive(Debug)]
 pub struct LogChain<'a> {
     vfs: &'a dyn Vfs,
@@ -33,12 +33,12 @@ pub struct LogChain<'a> {
     files: VecDeque<NamedFile>,
     strays: Vec<NamedFile>,
     abandoned: BTreeSet<Zxid>,
-    has_abandoned_tail: bool,
     reader: Option<LogReader>,
     repeats: Repeats<'a>,
     skipped_repeats: u64,
     unfinished: Vec<PathBuf>,
     torn: Option<TornTail>,
+    resumed: Vec<TornTail>,
     is_copy: bool,
 }
 
@@ -56,7 +56,7 @@ impl<'a> LogChain<'a> {
             }
             files.pop_back();
         }
-        let Selection { logs, strays, abandoned } =
+        let Selection { logs, strays, abandoned, .. } =
             select_logs(vfs, files.make_contiguous(), after, limits);
         let repeats = Repeats::new(vfs, after, limits);
         Ok(LogChain {
@@ -65,12 +65,12 @@ impl<'a> LogChain<'a> {
             files: logs.into(),
             strays,
             abandoned,
-            has_abandoned_tail: false,
             reader: None,
             repeats,
             skipped_repeats: 0,
             unfinished,
             torn: None,
+            resumed: Vec::new(),
             is_copy: false,
         })
     }
@@ -91,7 +91,7 @@ impl<'a> LogChain<'a> {
             let Some(file) = self.files.pop_front() else { return Ok(None) };
             let mut reader = self.open_file(&file)?;
             reader.is_copy = self.is_copy;
-            reader.set_next_log(self.files.front());
+            reader.set_next_log(self.vfs, self.files.front(), self.limits);
             self.reader = Some(reader);
         }
         // Just seen to be there.
@@ -106,6 +106,16 @@ impl<'a> LogChain<'a> {
         self.torn.as_ref()
     }
 
+    /// The torn ends so far of logs after which Java has resumed, and last that of the history.
+    pub(crate) fn torn_tails(&self) -> Vec<TornTail> {
+        self.resumed.iter().chain(&self.torn).cloned().collect()
+    }
+
+    /// Whether a log is left out only because a later epoch has begun without its records.
+    pub(crate) fn has_abandoned_records(&self) -> bool {
+        !self.abandoned.is_empty()
+    }
+
     /// Logs at the end that have no header yet and so never held a record.
     pub fn unfinished(&self) -> &[PathBuf] {
         &self.unfinished
@@ -116,16 +126,6 @@ impl<'a> LogChain<'a> {
         &self.strays
     }
 
-    /// The records that are passed over, because a later epoch has begun without them.
-    pub fn abandoned(&self) -> &BTreeSet<Zxid> {
-        &self.abandoned
-    }
-
-    /// Whether the files so far have records that are left out because of what later logs hold.
-    pub(crate) fn has_left_out_records(&self) -> bool {
-        self.has_abandoned_tail || !self.abandoned.is_empty() || !self.strays.is_empty()
-    }
-
     /// How many records so far were second copies.
     pub fn skipped_repeats(&self) -> u64 {
         self.skipped_repeats
@@ -134,13 +134,20 @@ impl<'a> LogChain<'a> {
     fn has_record(&mut self) -> Result<bool> {
         let Some(reader) = &mut self.reader else { return Ok(false) };
         while let Some((path, record)) = reader.peek()? {
-            if !self.abandoned.contains(&record.zxid) {
-                if !self.repeats.is_repeat(path, record)? {
-                    return Ok(true);
-                }
-                self.skipped_repeats += 1;
+            if self.abandoned.contains(&record.zxid) {
+                let reason =
+                    format!("a later epoch has begun without its transaction {}", record.zxid);
+                return Err(Error::DamagedLog {
+                    path: path.to_path_buf(),
+                    offset: record.offset,
+                    reason,
+                });
+            }
+            if !self.repeats.is_repeat(path, record)? {
+                return Ok(true);
             }
             reader.take()?;
+            self.skipped_repeats += 1;
         }
         Ok(false)
     }
@@ -157,8 +164,9 @@ impl<'a> LogChain<'a> {
 
     fn close(&mut self, reader: &LogReader) -> Result<()> {
         self.repeats.finish_log(reader);
-        self.has_abandoned_tail |=
-            matches!(reader.tail(), Some(Tail::Abandoned { is_torn: false, .. }));
+        if let Some(Tail::Resumed { offset }) = reader.tail() {
+            self.resumed.push(TornTail { path: reader.path().to_path_buf(), offset });
+        }
         let Some(Tail::Torn { offset }) = reader.tail() else { return Ok(()) };
         let path = reader.path().to_path_buf();
         if !self.files.is_empty() {

@@ -38,13 +38,11 @@ pub enum Tail {
         /// Where the last good record ends.
         offset: u64,
     },
-    /// The rest of a batch that Java was writing when it crashed. Java does not truncate that: it
-    /// goes on in the [next log](LogReader::set_next_log).
-    Abandoned {
+    /// The rest of a batch that Java was writing when it crashed. Java does not truncate that, and
+    /// has resumed in the [next log](LogReader::set_next_log).
+    Resumed {
         /// Where the last good record ends.
         offset: u64,
-        /// Whether it would be a torn tail, and not damage, if this were the last log.
-        is_torn: bool,
     },
 }
 
@@ -69,7 +67,7 @@ pub struct LogReader {
     tail: Option<Tail>,
     /// See [`super::LogChain::set_is_copy`].
     pub(super) is_copy: bool,
-    /// The name of the log that follows this one.
+    /// The name of the log that follows this one, if Java has written both.
     next_log: Option<Zxid>,
 }
 
@@ -119,8 +117,9 @@ impl LogReader {
     }
 
     /// Tells the reader which log follows this one, which shows whether Java has restarted after a
-    /// crash in this one. See [`Tail::Abandoned`].
-    pub fn set_next_log(&mut self, next: Option<&NamedFile>) {
+    /// crash in this one. See [`Tail::Resumed`].
+    pub fn set_next_log(&mut self, vfs: &dyn Vfs, next: Option<&NamedFile>, limits: Limits) {
+        let next = next.filter(|log| !self.marked && is_java_log(vfs, log, limits));
         self.next_log = next.map(|log| log.zxid);
     }
 
@@ -224,8 +223,8 @@ impl LogReader {
     fn classify_tail(&self) -> Result<Tail> {
         let tail = self.unreadable_after(self.last_zxid);
         let verdict = tail.classify().map_err(Error::io("read", &self.path))?;
-        if self.is_abandoned(&tail, &verdict).map_err(Error::io("read", &self.path))? {
-            return Ok(Tail::Abandoned { offset: self.offset, is_torn: verdict.is_ok() });
+        if self.is_resumed(&tail, &verdict).map_err(Error::io("read", &self.path))? {
+            return Ok(Tail::Resumed { offset: self.offset });
         }
         if verdict.is_err()
             && self.is_copy
@@ -240,12 +239,12 @@ impl LogReader {
         })
     }
 
-    fn is_abandoned(
+    fn is_resumed(
         &self,
         tail: &tail::Unreadable<'_>,
         verdict: &Result<Tail, String>,
     ) -> io::Result<bool> {
-        let Some(next_log) = self.next_log.filter(|_| !self.marked) else { return Ok(false) };
+        let Some(next_log) = self.next_log else { return Ok(false) };
         match verdict {
             Ok(Tail::Clean { .. }) => Ok(false),
             // The next log has every zxid from here on. At other damage Java would not have started.
@@ -255,6 +254,11 @@ impl LogReader {
             Err(_) => Ok(false),
         }
     }
+}
+
+/// Whether `log` can be opened, and Java has written it.
+pub(super) fn is_java_log(vfs: &dyn Vfs, log: &NamedFile, limits: Limits) -> bool {
+    LogReader::open(vfs, &log.path, limits).is_ok_and(|reader| !reader.is_own())
 }
 
 /// Whether `log` has damage at which Java refuses to start, where records after `zxid` are or may

@@ -4,8 +4,10 @@
 //! with a repeated or a late record, so an earlier log can hold later transactions. Two rules
 //! decide about those:
 //!
-//! 1. An earlier log belongs to the history if it is linked to the other logs and contradicts none.
-//! 2. Its records count, except those beyond the end of an epoch that has ended.
+//! 1. An earlier log belongs to the history if it contradicts no log that is read and is linked to
+//!    the others: by a common record, by its name, or by a hole that they fill.
+//! 2. Its records count, unless a later epoch has begun without them. A log that adds only such
+//!    *abandoned* records is left out, and one that adds both kinds is refused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +15,7 @@ use proto::Zxid;
 use proto::jute::Limits;
 
 use super::format::zxid_in;
-use super::reader::{LogReader, may_hide_records_after};
+use super::reader::{LogReader, is_java_log, may_hide_records_after};
 use super::repeats::Header;
 use crate::names::NamedFile;
 use crate::vfs::Vfs;
@@ -31,8 +33,11 @@ pub struct Selection {
     pub logs: Vec<NamedFile>,
     /// Logs with later zxids, none of which is part of the history.
     pub strays: Vec<NamedFile>,
-    /// Records in `logs` to pass over, because a later epoch has begun without them.
-    pub abandoned: BTreeSet<Zxid>,
+    /// Records in `logs` or `strays` without which a later epoch has begun.
+    pub(crate) abandoned: BTreeSet<Zxid>,
+    /// The name of the oldest log on which this selection depends, if it has looked at earlier ones
+    /// with later zxids. Without that log it may turn out differently.
+    pub(crate) depends_on: Option<Zxid>,
 }
 
 /// Selects those of `logs` that are needed for the records after `after`.
@@ -40,10 +45,8 @@ pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limit
     let named = logs.iter().rposition(|log| log.zxid <= after.next()).unwrap_or(0);
     let all_from = |first: usize| Selection { logs: logs[first..].to_vec(), ..Default::default() };
     // Oxkeeper's logs leave nothing out: each goes on from the highest zxid.
-    let is_from_java = |log: &&NamedFile| {
-        LogReader::open(vfs, &log.path, limits).is_ok_and(|reader| !reader.is_own())
-    };
-    if named == 0 || !is_from_java(&&logs[named]) {
+    let is_from_java = |log: &NamedFile| is_java_log(vfs, log, limits);
+    if named == 0 || !is_from_java(&logs[named]) {
         return all_from(named);
     }
     // Java begins with this log (`FileTxnLog.getLogFiles`), and refuses to start at damage in it.
@@ -52,17 +55,18 @@ pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limit
     if first_for_java == Some(previous) && may_hide_records_after(vfs, previous, after, limits) {
         return all_from(named - 1);
     }
-    let (candidates, covered): (Vec<_>, Vec<_>) = read_nearby(vfs, &logs[..named], limits)
-        .into_iter()
-        .partition(|log| log.zxids_after(after).next().is_some());
+    let nearby = read_nearby(vfs, &logs[..named], limits);
+    let depends_on = nearby.last().map(|log| log.file.zxid);
+    let (candidates, covered): (Vec<_>, Vec<_>) =
+        nearby.into_iter().partition(|log| log.zxids_after(after).next().is_some());
     if candidates.is_empty() {
         return all_from(named);
     }
-    let later = logs[named..].iter().take_while(is_from_java);
+    let later = logs[named..].iter().take_while(|log| is_from_java(log));
     let later = later.map(|log| Log::read(vfs, log, limits)).collect();
     let mut history = History { after, first_for_java, later, linked: Vec::new(), covered };
     let unlinked = history.link(candidates);
-    history.select(logs, &unlinked)
+    Selection { depends_on, ..history.select(logs, &unlinked) }
 }
 
 /// Reads the last of the `earlier` logs, newest first.
@@ -114,39 +118,47 @@ impl<'a> History<'a> {
         if read().chain(&self.covered).any(|other| log.shares_a_record_with(other)) {
             return true;
         }
-        // The remaining links are weak, and must not let in a renamed file or a foreign one.
-        let has_its_own_name = log.records.contains_key(&log.file.zxid);
-        if !has_its_own_name || self.covered.iter().any(|other| log.contradicts(other)) {
+        // The remaining links are weak, and must not let in a foreign file or a renamed one.
+        if self.covered.iter().any(|other| log.contradicts(other)) {
             return false;
         }
         // An empty log still has the name of the record that it was to begin with.
-        let is_named_by = |other: &Log<'_>| log.records.contains_key(&other.file.zxid);
-        self.first_for_java == Some(log.file)
-            || read().any(is_named_by)
-            || log.has_a_hole_filled_by(logged)
+        if read().any(|other| log.records.contains_key(&other.file.zxid)) {
+            return true;
+        }
+        let has_its_own_name = log.records.contains_key(&log.file.zxid);
+        has_its_own_name
+            && (self.first_for_java == Some(log.file) || log.has_a_hole_filled_by(logged))
     }
 
-    /// The records of the linked logs beyond the end of an epoch that has ended (rule 2).
+    /// The records of the linked logs without which a later epoch has begun (rule 2).
     ///
-    /// An epoch ends with the last record that Java would apply in sequence, or that shares a log
-    /// with the start of a later epoch. A leader sends a follower all that is committed, so what
-    /// lies beyond that was only proposed.
+    /// With the logs `[1 2 3 4 5 6] [2 3 4] [E]`, where `E` begins an epoch, a leader has sent 2 to
+    /// 4 again. It did not send 5 and 6, so those were never committed. A record behind a hole, as
+    /// 7 in `[1 2 3 4 7] [5 E]`, was never applied either.
     fn abandoned(&self) -> BTreeSet<Zxid> {
-        let mut kept: BTreeSet<Zxid> = self.zxids_of(&self.later).collect();
-        let newest_epoch = kept.last().map_or(0, |zxid| zxid.epoch());
+        let later: BTreeSet<Zxid> = self.zxids_of(&self.later).collect();
         let in_sequence = self.in_sequence();
+        let is_repeat = |zxid| self.linked.iter().any(|log| log.records.contains_key(zxid));
+        let is_abandoned = |zxid: &Zxid| {
+            let next = later.range(zxid..).next();
+            let is_passed_over = next.is_some_and(|next| next.epoch() > zxid.epoch());
+            // A record that only comes late does not tell where its epoch has ended.
+            let ends_with_repeat = later.range(..zxid).next_back().is_none_or(is_repeat);
+            is_passed_over && (ends_with_repeat || !in_sequence.contains(zxid))
+        };
+        let mut abandoned: BTreeSet<_> = self.zxids_of(&self.linked).filter(is_abandoned).collect();
         for log in &self.linked {
+            // Java has applied these at a restart, or has logged the next epoch right behind them.
             let is_read_by_java = self.first_for_java == Some(log.file);
             let begun_epoch = log.last_begun_epoch();
-            kept.extend(log.zxids_after(self.after).filter(|zxid| {
-                zxid.epoch() < begun_epoch || (is_read_by_java && in_sequence.contains(zxid))
-            }));
+            for zxid in log.zxids_after(self.after) {
+                if zxid.epoch() < begun_epoch || (is_read_by_java && in_sequence.contains(&zxid)) {
+                    abandoned.remove(&zxid);
+                }
+            }
         }
-        let is_beyond_its_epoch = |zxid: &Zxid| {
-            let next_kept = kept.range(zxid..).next();
-            zxid.epoch() < newest_epoch && next_kept.is_some_and(|it| it.epoch() > zxid.epoch())
-        };
-        self.zxids_of(&self.linked).filter(is_beyond_its_epoch).collect()
+        abandoned
     }
 
     /// The zxids that have no hole before them in their epoch.
@@ -170,9 +182,8 @@ impl<'a> History<'a> {
 
     /// Begins with the oldest linked log that adds a record to the newer ones.
     fn select(mut self, logs: &[NamedFile], unlinked: &[Log<'_>]) -> Selection {
-        let all_abandoned = self.abandoned();
+        let abandoned = self.abandoned();
         let mut strays: Vec<_> = unlinked.iter().map(|log| log.file.clone()).collect();
-        let mut abandoned = BTreeSet::new();
         let Some(named) = self.later.first() else {
             // A purge has removed the log meanwhile. Whoever reads on finds the gap.
             return Selection { logs: logs.to_vec(), ..Default::default() };
@@ -184,18 +195,17 @@ impl<'a> History<'a> {
             let (left_out, added): (Vec<Zxid>, Vec<Zxid>) = log
                 .zxids_after(self.after)
                 .filter(|zxid| !known.contains(zxid))
-                .partition(|zxid| all_abandoned.contains(zxid));
+                .partition(|zxid| abandoned.contains(zxid));
             if !added.is_empty() {
                 first = log.file;
                 known.extend(added);
-                abandoned.extend(left_out);
             } else if !left_out.is_empty() {
                 strays.push(log.file.clone());
             }
         }
         let logs = logs.iter().skip_while(|log| *log != first);
         let logs = logs.filter(|log| !strays.contains(log)).cloned().collect();
-        Selection { logs, strays, abandoned }
+        Selection { logs, strays, abandoned, depends_on: None }
     }
 }
 

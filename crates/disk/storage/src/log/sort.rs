@@ -14,7 +14,7 @@ use proto::jute::Limits;
 use super::format::{self, FRAME_HEAD, HEADER_LEN};
 use super::reader::{LogReader, Tail};
 use super::repeats::Header;
-use super::selection::{Selection, select_logs};
+use super::selection::select_logs;
 use crate::names::{self, NamedFile, STAGED_PREFIX};
 use crate::vfs::{OpenMode, Vfs, read_full};
 use crate::{Error, RecoveryOptions, Result};
@@ -42,8 +42,12 @@ pub(crate) fn sort(
     let logs = names::logs(vfs, dir)?;
     let logs = without_unfinished(vfs, &logs, options.limits);
     let selection = select_logs(vfs, logs, after, options.limits);
-    let Some(index) = index(vfs, &selection, after, options) else { return Ok(false) };
+    // A merge removes the logs that show which records do not count.
+    if !selection.strays.is_empty() || !selection.abandoned.is_empty() {
+        return Ok(false);
+    }
     let logs = selection.logs;
+    let Some(index) = index(vfs, &logs, after, options) else { return Ok(false) };
     let Some((first, _)) = index.range(after.next()..).next() else { return Ok(false) };
     if index.keys().next_back() < Some(&durable) {
         return Ok(false);
@@ -72,23 +76,19 @@ fn without_unfinished<'a>(vfs: &dyn Vfs, logs: &'a [NamedFile], limits: Limits) 
 /// `None` if the logs are in order, or if anything but their order is wrong.
 fn index(
     vfs: &dyn Vfs,
-    selection: &Selection,
+    logs: &[NamedFile],
     after: Zxid,
     options: &RecoveryOptions,
 ) -> Option<Index> {
-    let logs = &selection.logs;
     let mut index = Index::new();
     let mut epoch_changes = Vec::new();
     let mut highest = after;
     for (log, file) in logs.iter().enumerate() {
         let reader = LogReader::open(vfs, &file.path, options.limits).ok();
         let mut reader = reader.filter(|reader| !reader.is_own())?;
-        reader.set_next_log(logs.get(log + 1));
+        reader.set_next_log(vfs, logs.get(log + 1), options.limits);
         let mut repeated = None;
         while let Some(record) = reader.next().ok()? {
-            if selection.abandoned.contains(&record.zxid) {
-                continue;
-            }
             let header = *record.txn.first_chunk()?;
             let extent =
                 Extent { log, offset: record.offset + FRAME_HEAD as u64, len: record.txn.len() };

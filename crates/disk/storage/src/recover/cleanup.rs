@@ -11,10 +11,10 @@ use crate::{Error, install, log, state};
 impl Recovery<'_> {
     pub(super) fn repair_logs(
         &mut self,
-        torn: Option<log::TornTail>,
+        torn: Vec<log::TornTail>,
         unfinished: Vec<PathBuf>,
     ) -> Result<(), RecoveryError> {
-        if let Some(log::TornTail { path, offset }) = torn {
+        for log::TornTail { path, offset } in torn {
             let meta = self.vfs.metadata(&path).map_err(Error::io("read", &path))?;
             log::cut(&**self.vfs, &path, offset)?;
             self.notes.push(Note::CutTornTail { path, offset, len_before: meta.len });

@@ -143,7 +143,7 @@ impl Recovery<'_> {
         if chain.next()?.is_some() {
             return Ok(true);
         }
-        let (torn, unfinished) = (chain.torn().cloned(), chain.unfinished().to_vec());
+        let (torn, unfinished) = (chain.torn_tails(), chain.unfinished().to_vec());
         self.check_end(Zxid::ZERO)?;
         self.repair_logs(torn, unfinished)?;
         Ok(false)

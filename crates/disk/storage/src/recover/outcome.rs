@@ -44,13 +44,6 @@ pub enum Note {
         /// The second copies.
         count: u64,
     },
-    /// Java had logged transactions without which a later epoch has begun; they were not replayed.
-    SkippedAbandoned {
-        /// The lowest of their zxids.
-        first: Zxid,
-        /// How many there are.
-        count: usize,
-    },
     /// Java had logged transactions out of order; its logs were merged into one that is in order.
     SortedLogs {
         /// The log directory.

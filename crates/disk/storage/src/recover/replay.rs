@@ -19,9 +19,6 @@ impl Recovery<'_> {
         chain.set_is_copy(self.provenance == Provenance::Copied);
         let strays = chain.strays().iter();
         self.notes.extend(strays.map(|log| Note::IgnoredStray { path: log.path.clone() }));
-        if let Some(first) = chain.abandoned().first().copied() {
-            self.notes.push(Note::SkippedAbandoned { first, count: chain.abandoned().len() });
-        }
         let mut is_sorted = false;
         while let Some((path, record)) = chain.next()? {
             if is_sorted && record.zxid <= replayed.last {
@@ -62,7 +59,7 @@ impl Recovery<'_> {
         if let count @ 1.. = chain.skipped_repeats() {
             self.notes.push(Note::SkippedRepeats { count });
         }
-        (replayed.torn, replayed.unfinished) = (chain.torn().cloned(), chain.unfinished().to_vec());
+        (replayed.torn, replayed.unfinished) = (chain.torn_tails(), chain.unfinished().to_vec());
         Ok(replayed)
     }
 }
@@ -73,8 +70,8 @@ pub(super) struct Replayed {
     /// Whether `last` is known to be the transaction before the next one.
     has_predecessor: bool,
     pub(super) txns: u64,
-    /// What a crash has left at the end.
-    pub(super) torn: Option<log::TornTail>,
+    /// What crashes have left at the ends of logs.
+    pub(super) torn: Vec<log::TornTail>,
     pub(super) unfinished: Vec<PathBuf>,
 }
 

@@ -43,7 +43,7 @@ fn read_log(vfs: &MemVfs, path: &Path) -> Option<(Vec<Zxid>, u64)> {
         let _ = TxnRecord::decode(&mut Reader::with_limits(record.txn, LIMITS));
     }
     match reader.tail() {
-        Some(Tail::Clean { offset } | Tail::Torn { offset } | Tail::Abandoned { offset, .. }) => {
+        Some(Tail::Clean { offset } | Tail::Torn { offset } | Tail::Resumed { offset }) => {
             Some((zxids, offset))
         }
         None => panic!("the reader ended without a verdict on the tail"),
