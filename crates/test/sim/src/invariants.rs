@@ -58,8 +58,8 @@ impl Invariants {
     }
 
     /// A server considers `history` committed.
-    pub(crate) fn commit(&mut self, at_ms: i64, who: ServerId, history: &[Entry]) {
-        if holds(&self.superseded, history) {
+    pub(crate) fn commit(&mut self, at_ms: i64, who: ServerId, disk: &Record, history: &[Entry]) {
+        if self.is_superseded(disk, history) {
             return;
         }
         if !agree(&self.committed, history) {
@@ -73,6 +73,11 @@ impl Invariants {
         if let Some(more) = history.get(self.committed.len()..) {
             self.committed.extend_from_slice(more);
         }
+    }
+
+    /// Whether a server that has not joined the new ensemble yet has commits of the old one.
+    fn is_superseded(&self, disk: &Record, history: &[Entry]) -> bool {
+        disk.wiped && holds(&self.superseded, history)
     }
 
     /// The ensemble gives way to `history`. Only what both have in common stays committed.
@@ -147,7 +152,7 @@ impl Invariants {
             format!("server {who} has {hole:?} side by side in its log")
         });
         let snapshot = disk.newest_snapshot();
-        let decided = holds(&self.committed, snapshot) || holds(&self.superseded, snapshot);
+        let decided = holds(&self.committed, snapshot) || self.is_superseded(disk, snapshot);
         self.check(at_ms, decided, "Z24 snapshot", &|| {
             format!(
                 "server {who} has a snapshot up to {} with something that is not committed",

@@ -92,8 +92,8 @@ pub(crate) struct World {
     diverged: BTreeSet<ServerId>,
     /// Whether one ever was.
     has_wrong_digests: bool,
-    /// Servers to whose data a member has given way.
-    supersedes: BTreeSet<ServerId>,
+    /// Servers for whose data a member of an ensemble without nodes has given up its own.
+    bringing_data: BTreeSet<ServerId>,
 }
 
 /// Runs one seed.
@@ -212,7 +212,7 @@ impl World {
             grant: None,
             diverged: BTreeSet::new(),
             has_wrong_digests: false,
-            supersedes: BTreeSet::new(),
+            bringing_data: BTreeSet::new(),
             knobs,
         };
         if world.knobs.oracle {

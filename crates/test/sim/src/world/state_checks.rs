@@ -44,7 +44,7 @@ impl World {
             "Z18 applied in bounds",
             &|| format!("server {id} has applied {applied} and does not have it"),
         );
-        self.invariants.commit(now_ms, id, history);
+        self.invariants.commit(now_ms, id, &machine.disk.record, history);
     }
 
     /// A server may apply what its disk does not have yet. When its role is over the disk has it:
@@ -65,8 +65,8 @@ impl World {
         if let Some(server) = &mut self.machine(id).server {
             server.announced_commit = server.announced_commit.max(zxid);
         }
-        let history = self.machines[&id].disk.record.known_upto(zxid);
-        self.invariants.commit(self.now_ms, id, history);
+        let disk = &self.machines[&id].disk.record;
+        self.invariants.commit(self.now_ms, id, disk, disk.known_upto(zxid));
     }
 
     pub(super) fn established(&mut self, id: ServerId, epoch: Epoch) {
@@ -81,7 +81,7 @@ impl World {
         self.invariants.check(now_ms, is_complete, "Z11 commit completeness", &|| {
             format!("server {id} leads epoch {epoch} without all that was committed before")
         });
-        self.invariants.commit(now_ms, id, &history);
+        self.invariants.commit(now_ms, id, &self.machines[&id].disk.record, &history);
     }
 
     pub(super) fn check_vote(&mut self, from: ServerId, notification: &Notification) {
@@ -163,9 +163,9 @@ impl World {
     pub(super) fn check_repair(&mut self, id: ServerId, cause: Cause) {
         let is_right = match cause {
             Cause::MetHistory(_) => true,
-            // Nothing is given up until that server leads, which `foreign_disk_leads` checks.
+            // A commit is at risk only once that server leads, which `foreign_disk_leads` checks.
             Cause::Superseded(server) => {
-                self.supersedes.insert(server);
+                self.bringing_data.insert(server);
                 true
             }
             Cause::OtherEnsemble { .. } => self.machines[&id].disk.record.is_foreign,

@@ -9,12 +9,17 @@ use crate::entry::{Entry, last_zxid};
 impl World {
     /// A quorum has promised an epoch to `leader`, whose disk is from another ensemble.
     pub(super) fn foreign_disk_leads(&mut self, leader: ServerId) {
-        if !self.supersedes.remove(&leader) {
+        if !self.bringing_data.remove(&leader) {
             let what = format!("server {leader} leads with the disk of another ensemble");
             return self.violated("D10 needless repair", what);
         }
         if let Some(write) = self.invariants.committed.iter().find(|entry| changes_node(entry)) {
             let what = format!("the ensemble gives way to {leader}, but committed {}", write.zxid);
+            return self.violated("D10 needless repair", what);
+        }
+        let brought = &self.machines[&leader].disk.record.known;
+        if brought.iter().all(is_about_session) {
+            let what = format!("the ensemble gives way to {leader}, which has only sessions");
             return self.violated("D10 needless repair", what);
         }
         self.note(format_args!("the ensemble of {leader} takes over"));
@@ -26,12 +31,21 @@ impl World {
     }
 }
 
+fn txn_of(entry: &Entry) -> Txn {
+    entry.decode().expect("a logged transaction is readable").txn
+}
+
+fn is_about_session(entry: &Entry) -> bool {
+    matches!(
+        txn_of(entry),
+        Txn::CreateSession { .. } | Txn::CloseSession { .. } | Txn::Error { .. }
+    )
+}
+
 fn changes_node(entry: &Entry) -> bool {
-    let txn = entry.decode().expect("a committed transaction is readable").txn;
-    match txn {
-        Txn::CreateSession { .. } | Txn::CloseSession { .. } | Txn::Error { .. } => false,
+    match txn_of(entry) {
         // An empty multi is a read barrier, and one with an error has failed as a whole.
         Txn::Multi(parts) => parts.iter().any(|part| !matches!(part, Txn::Error { .. })),
-        _ => true,
+        _ => !is_about_session(entry),
     }
 }
