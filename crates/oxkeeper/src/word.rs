@@ -116,14 +116,10 @@ impl Word {
     }
 
     fn ask(&self, flags: &[String]) -> Result<String, String> {
-        let (host, port, word) = (&self.host, self.port, &self.word);
-        let answer = if self.secure.eq_ignore_ascii_case("true") {
-            let tls = command_line::tls_for_words(flags)
-                .map_err(|error| format!("cannot set up TLS: {error}"))?;
-            net::ask_word_tls(host, port, word, TIMEOUT, tls)
-        } else {
-            net::ask_word(host, port, word, TIMEOUT)
-        };
-        answer.map_err(|error| error.to_string())
+        let is_secure = self.secure.eq_ignore_ascii_case("true");
+        let tls = is_secure.then(|| command_line::tls_for_words(flags)).transpose();
+        let tls = tls.map_err(|error| format!("cannot set up TLS: {error}"))?;
+        net::ask_word_with(&self.host, self.port, &self.word, TIMEOUT, tls)
+            .map_err(|error| error.to_string())
     }
 }

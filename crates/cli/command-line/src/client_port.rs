@@ -7,7 +7,7 @@ use client::{Options, Server, Session};
 use futures_util::future::join_all;
 use net::Ports;
 use ops::Failure;
-use ops::probe::{self, ServerState};
+use ops::probe::ServerState;
 use recipes::ClientSource;
 use tls::rustls::ClientConfig;
 
@@ -96,7 +96,9 @@ impl ClientPort {
             let server = server.clone();
             let word = word.to_owned();
             let tls = self.tls.clone();
-            tokio::task::spawn_blocking(move || probe::ask_word(&server, &word, ASK_TIMEOUT, tls))
+            tokio::task::spawn_blocking(move || {
+                net::ask_word_with(&server.host, server.port, &word, ASK_TIMEOUT, tls)
+            })
         };
         let answer = asking.await?;
         let cause = match answer {

@@ -40,9 +40,9 @@ pub use port_owner::port_owner;
 pub use ports::{Port, Ports};
 pub use resolver::{Resolved, refresh_host, resolve, resolve_uncached};
 pub use scope::lookup;
-pub use srvr::Srvr;
+pub use srvr::{Srvr, names_oxkeeper};
 #[cfg(feature = "tls")]
 pub use tls::{
-    Decrypted, RECORD_MAX_BYTES, ask_word_tls, decrypt_tls, flush_tls, handshake_failure,
-    log_refused_handshake,
+    Decrypted, RECORD_MAX_BYTES, ask_word_tls, ask_word_with, decrypt_tls, flush_tls,
+    handshake_failure, log_refused_handshake,
 };

@@ -31,6 +31,16 @@ impl<'a> Srvr<'a> {
     pub fn version(self) -> Option<&'a str> {
         self.field("Zookeeper version:")
     }
+
+    /// Whether the server is known to be Oxkeeper. One that does not serve tells no version.
+    pub fn is_oxkeeper(self) -> bool {
+        self.version().is_some_and(names_oxkeeper)
+    }
+}
+
+/// Whether a server's version is that of Oxkeeper, and not of Apache ZooKeeper.
+pub fn names_oxkeeper(version: &str) -> bool {
+    version.contains("oxkeeper")
 }
 
 #[cfg(test)]

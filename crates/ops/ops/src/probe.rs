@@ -1,12 +1,8 @@
-//! Asks a server about itself on its client port, in ways that Java servers understand too.
-
-use std::sync::Arc;
-use std::time::Duration;
+//! Reads what a server, Oxkeeper or Java, tells about itself on its client port.
 
 use admin_types::members::Role;
-use client::{Client, Server, Zxid};
-use net::{Srvr, WordError};
-use tls::rustls::ClientConfig;
+use client::{Client, Zxid};
+use net::{Srvr, names_oxkeeper};
 
 /// What a server says about itself in `srvr`.
 #[derive(Debug, Clone)]
@@ -29,20 +25,7 @@ impl ServerState {
 
     /// Whether the server is known to be Apache's. One that does not serve tells no version.
     pub fn is_java(&self) -> bool {
-        self.version.as_ref().is_some_and(|version| !version.contains("oxkeeper"))
-    }
-}
-
-/// Sends a four-letter word, over TLS if `tls` is given, and blocks until the answer.
-pub fn ask_word(
-    server: &Server,
-    word: &str,
-    timeout: Duration,
-    tls: Option<Arc<ClientConfig>>,
-) -> Result<String, WordError> {
-    match tls {
-        Some(tls) => net::ask_word_tls(&server.host, server.port, word, timeout, tls),
-        None => net::ask_word(&server.host, server.port, word, timeout),
+        self.version.as_ref().is_some_and(|version| !names_oxkeeper(version))
     }
 }
 

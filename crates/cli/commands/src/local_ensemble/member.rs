@@ -139,12 +139,14 @@ impl Member {
     }
 
     fn ask_srvr(&self) -> Option<String> {
-        let Some(dir) = &self.tls_dir else {
-            return net::ask_word("127.0.0.1", self.port, "srvr", STATUS_TIMEOUT).ok();
+        let tls = match &self.tls_dir {
+            Some(dir) => {
+                let flag = format!("-Dzookeeper.{SETTING}={}", dir.display());
+                Some(command_line::tls_for_words(&[flag]).ok()?)
+            }
+            None => None,
         };
-        let flag = format!("-Dzookeeper.{SETTING}={}", dir.display());
-        let tls = command_line::tls_for_words(&[flag]).ok()?;
-        net::ask_word_tls("127.0.0.1", self.port, "srvr", STATUS_TIMEOUT, tls).ok()
+        net::ask_word_with("127.0.0.1", self.port, "srvr", STATUS_TIMEOUT, tls).ok()
     }
 }
 

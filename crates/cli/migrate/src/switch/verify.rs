@@ -62,7 +62,7 @@ impl Switch<'_> {
     async fn state(&self, kind: Kind) -> Result<String, String> {
         let (server, port) = self.site.own_port(&self.config).map_err(|failure| failure.message)?;
         let srvr = port.ask(&server, "srvr").await.map_err(|error| error.to_string())?;
-        let is_own = Srvr(&srvr).version().is_some_and(|version| version.contains("oxkeeper"));
+        let is_own = Srvr(&srvr).is_oxkeeper();
         let mode = Srvr(&srvr)
             .mode()
             .filter(|mode| *mode != "read-only" && is_own == (kind == Kind::Oxkeeper));

@@ -7,12 +7,12 @@ use std::time::Duration;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
 
-use crate::four_letter::{WordError, connect, no_answer};
+use crate::four_letter::{WordError, ask_word, connect, no_answer};
 
 /// Sends a four-letter word over TLS and returns the whole response.
 ///
 /// # Errors
-/// As [`ask_word`](crate::ask_word), and when the TLS handshake fails.
+/// As [`ask_word`], and when the TLS handshake fails.
 pub fn ask_word_tls(
     host: &str,
     port: u16,
@@ -21,6 +21,23 @@ pub fn ask_word_tls(
     tls: Arc<ClientConfig>,
 ) -> Result<String, WordError> {
     ask_tls(host, port, word, timeout, tls).map_err(|source| no_answer(host, port, word, source))
+}
+
+/// Sends a four-letter word over TLS if `tls` is given, and otherwise in plain text.
+///
+/// # Errors
+/// As [`ask_word_tls`].
+pub fn ask_word_with(
+    host: &str,
+    port: u16,
+    word: &str,
+    timeout: Duration,
+    tls: Option<Arc<ClientConfig>>,
+) -> Result<String, WordError> {
+    match tls {
+        Some(tls) => ask_word_tls(host, port, word, timeout, tls),
+        None => ask_word(host, port, word, timeout),
+    }
 }
 
 fn ask_tls(

@@ -172,7 +172,7 @@ impl Server {
 
     /// Whether it is this program rather than Apache's.
     pub(super) fn is_oxkeeper(&self) -> bool {
-        self.srvr().version().is_some_and(|version| version.contains("oxkeeper"))
+        self.srvr().is_oxkeeper()
     }
 
     /// Whether it serves clients.

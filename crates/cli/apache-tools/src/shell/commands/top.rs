@@ -113,5 +113,7 @@ fn query(
     server: Server,
     tls: Option<Arc<ClientConfig>>,
 ) -> tokio::task::JoinHandle<Option<String>> {
-    tokio::task::spawn_blocking(move || ops::probe::ask_word(&server, "srvr", TIMEOUT, tls).ok())
+    tokio::task::spawn_blocking(move || {
+        net::ask_word_with(&server.host, server.port, "srvr", TIMEOUT, tls).ok()
+    })
 }

@@ -161,11 +161,7 @@ fn values(before: &Sample, now: &Sample) -> [Option<f64>; FIGURE_NAMES.len()] {
 fn ask(member: &MemberPort, resolution: Resolution) -> Result<Series, FiguresError> {
     let port = member.port.ok_or(FiguresError::NoPort)?;
     let word = format!("srvr{}", resolution.argument.escape_ascii());
-    let answer = match member.tls.clone() {
-        None => net::ask_word(&member.host, port, &word, ASK_TIMEOUT),
-        Some(tls) => net::ask_word_tls(&member.host, port, &word, ASK_TIMEOUT, tls),
-    };
-    match answer {
+    match net::ask_word_with(&member.host, port, &word, ASK_TIMEOUT, member.tls.clone()) {
         Err(error) if error.is_unreachable() => Err(FiguresError::NoAnswer(error)),
         // Java may reset a connection that has unread bytes.
         answer => {

@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use admin_types::members::Role;
 use config::{Member, Membership};
-use net::{Srvr, WordError};
+use net::{Srvr, WordError, names_oxkeeper};
 use proto::{ServerId, Zxid};
+use tls::rustls::ClientConfig;
 use zab::{ServerState, ZabState};
 
 use super::counters::{self, Counters};
@@ -41,7 +42,7 @@ pub struct MemberReport {
 impl MemberReport {
     /// Whether the server is Oxkeeper and not Java; `None` if it has not told its version.
     pub fn is_oxkeeper(&self) -> Option<bool> {
-        self.version.as_deref().map(is_oxkeeper)
+        self.version.as_deref().map(names_oxkeeper)
     }
 }
 
@@ -94,10 +95,6 @@ impl ServerHandle {
     }
 }
 
-fn is_oxkeeper(version: &str) -> bool {
-    version.contains("oxkeeper")
-}
-
 fn own_report(server: &ServerHandle, view: Option<&MemberView>, detail: Detail) -> MemberReport {
     let role =
         match view.filter(|view| view.zab_state == ZabState::Broadcast).map(|view| view.state) {
@@ -119,11 +116,14 @@ fn short(version: &str) -> String {
 
 /// Java may reset a connection that has unread bytes, so only Oxkeeper is asked for its counters.
 fn ask_srvr(
-    ask: impl Fn(&str) -> Result<String, WordError>,
+    host: &str,
+    port: u16,
+    tls: Option<&Arc<ClientConfig>>,
     detail: Detail,
 ) -> Result<String, AskError> {
+    let ask = |word: &str| net::ask_word_with(host, port, word, ASK_TIMEOUT, tls.cloned());
     let plain = ask("srvr")?;
-    if detail == Detail::Roles || !is_oxkeeper(&plain) {
+    if detail == Detail::Roles || !Srvr(&plain).is_oxkeeper() {
         return Ok(plain);
     }
     Ok(ask(&format!("srvr{}", counters::ARGUMENT.escape_ascii())).unwrap_or(plain))
@@ -140,10 +140,11 @@ fn ask(
     let PortByProtocol { plain, secure } =
         by_protocol(server, port.or_else(|| usual_port(server, host)));
     let answer = match (plain, secure.or_else(|| usual_secure_port(server, host))) {
-        (Some(port), _) => ask_srvr(|word| net::ask_word(host, port, word, ASK_TIMEOUT), detail),
-        (None, Some(port)) => server.member_tls().map_err(AskError::Tls).and_then(|tls| {
-            ask_srvr(|word| net::ask_word_tls(host, port, word, ASK_TIMEOUT, tls.clone()), detail)
-        }),
+        (Some(port), _) => ask_srvr(host, port, None, detail),
+        (None, Some(port)) => server
+            .member_tls()
+            .map_err(AskError::Tls)
+            .and_then(|tls| ask_srvr(host, port, Some(&tls), detail)),
         (None, None) => Err(AskError::NoPort),
     };
     let mut report = match answer {
