@@ -11,6 +11,7 @@ mod versioned;
 use std::ops::Range;
 
 use proto::jute::Reader;
+use proto::split_mix64;
 
 use crate::outbox::{Outbox, Sent};
 use crate::{Args, Workload};
@@ -95,19 +96,16 @@ fn check_multi(body: &Reader<'_>) -> Result<(), Fault> {
     if first == 0 { Ok(()) } else { Err(Fault::Refused(first)) }
 }
 
-/// xorshift64*: a few cycles per draw.
+/// Seeded random numbers, so that each run makes the same requests.
 pub(crate) struct Random(u64);
 
 impl Random {
     pub(crate) fn new(seed: usize) -> Self {
-        Random((seed as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15))
+        Random(seed as u64)
     }
 
     /// `end` must fit into 32 bits.
     pub(crate) fn below(&mut self, end: usize) -> usize {
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        (((self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 32) * end as u64) >> 32) as usize
+        (((split_mix64(&mut self.0) >> 32) * end as u64) >> 32) as usize
     }
 }
