@@ -230,19 +230,19 @@ fn start(
         // The receiver is gone during shutdown.
         let _ = report.send(failure);
     };
-    let start_admin = |server: &_| AdminServer::start_with_api(server, admin::api::routes());
-    let server = Server::start(config, version(), start_admin, on_failure).map_err(|error| {
-        if is_audited {
-            server::audit_failed_start();
-        }
-        let code = error.exit_code();
-        let line = match code {
-            Code::DatadirNotAccessible => Some("Unable to access datadir, exiting abnormally"),
-            Code::InvalidInvocation => Some("Invalid config, exiting abnormally"),
-            _ => None,
-        };
-        fail(&error, line, code)
-    })?;
+    let server =
+        Server::start(config, version(), AdminServer::start, on_failure).map_err(|error| {
+            if is_audited {
+                server::audit_failed_start();
+            }
+            let code = error.exit_code();
+            let line = match code {
+                Code::DatadirNotAccessible => Some("Unable to access datadir, exiting abnormally"),
+                Code::InvalidInvocation => Some("Invalid config, exiting abnormally"),
+                _ => None,
+            };
+            fail(&error, line, code)
+        })?;
     banner.print(&server);
     Ok(server)
 }

@@ -103,7 +103,7 @@ pub fn routes() -> admin::Routes<impl Sized> {
     let file = folder.path().join("zoo.cfg");
     std::fs::write(&file, "dataDir=data\nclientPort=2181\n").unwrap();
     let config = Config::from_file(&file, &SystemProperties::new(None, None, [])).unwrap();
-    admin::admin_routes(&config, admin::api::routes())
+    admin::admin_routes(&config)
 }
 
 #[test]

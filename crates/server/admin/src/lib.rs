@@ -20,7 +20,7 @@
 //! | `/backup/...` | `backup`: snapshots and transactions for `oxkeeper backup` and `undelete` |
 //! | `/`, `/console/`, `/api/...` | `console`: the web console; `api`: its routes that act as a client |
 
-pub mod api;
+mod api;
 mod authorization;
 mod backup;
 mod changes;

@@ -17,11 +17,11 @@ use super::commands::{self, dispatch};
 use super::context::Admin;
 use super::diagnostics::{health, load, log_level, metrics, ports, top_paths};
 use super::jmx::Exporter;
-use super::{backup, changes, console, members, sessions};
+use super::{api, backup, changes, console, members, sessions};
 
-/// All routes and commands of an admin port with this configuration, with `api` among them.
-pub fn admin_routes(config: &Config, api: Routes) -> Routes<impl Sized + use<>> {
-    let mut routes = routes(config, api);
+/// All routes and commands of an admin port with this configuration.
+pub fn admin_routes(config: &Config) -> Routes<impl Sized + use<>> {
+    let mut routes = routes(config, api::routes());
     let prefix = config.admin.command_url.trim_end_matches('/');
     routes.declarations.extend(commands::table::ALL.iter().map(|command| Declaration {
         method: command.method(),
@@ -33,7 +33,7 @@ pub fn admin_routes(config: &Config, api: Routes) -> Routes<impl Sized + use<>> 
 
 /// The routes of the admin port. Commands are not among them, because their prefix may overlap any
 /// route.
-fn routes(config: &Config, api: Routes) -> Routes<Arc<Admin>> {
+fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin>> {
     let observe = |operation| Requirement::Capability(Observe, operation);
     let operate = |operation| Requirement::Capability(Operate, operation);
     Routes::default()
@@ -61,7 +61,7 @@ fn routes(config: &Config, api: Routes) -> Routes<Arc<Admin>> {
         .route("GET /changes", Client, changes::get)
         .merge(metrics_routes())
         .merge(backup::routes::routes())
-        .merge(console::routes(config, api))
+        .merge(console::routes(config, client_routes))
 }
 
 fn metrics_routes() -> Routes<Arc<Admin>> {
@@ -69,11 +69,11 @@ fn metrics_routes() -> Routes<Arc<Admin>> {
 }
 
 /// The router of the admin port.
-pub(super) fn router(admin: Arc<Admin>, api: Routes) -> Router {
+pub(super) fn router(admin: Arc<Admin>, client_routes: Routes) -> Router {
     if let Some(warning) = &admin.server.config().admin.console.warning {
         warn!("{warning}");
     }
-    guarded(&admin, routes(admin.server.config(), api))
+    guarded(&admin, routes(admin.server.config(), client_routes))
         .route_layer(from_fn_with_state(admin.clone(), console::guard))
         .fallback(dispatch::command)
         .with_state(admin)

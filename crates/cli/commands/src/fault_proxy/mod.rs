@@ -115,7 +115,7 @@ impl Backend {
         let server = Server::start(
             self.config.clone(),
             self.version.clone(),
-            admin::AdminServer::start,
+            admin::AdminServer::start_without_client_routes,
             on_failure,
         );
         self.server = Some(server.map_err(io::Error::other)?);

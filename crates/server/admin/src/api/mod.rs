@@ -49,8 +49,8 @@ struct Api {
     diagnosis: diagnosis::Latest,
 }
 
-/// The routes, for `AdminServer::start_with_api`.
-pub fn routes() -> Routes {
+/// The routes that act as a client. They are behind the console's guards.
+pub(crate) fn routes() -> Routes {
     Routes::default()
         .route("GET /api/children", Client, children::list)
         .route("GET /api/node", Client, node::get)

@@ -27,6 +27,7 @@ use super::ports::{self, Port};
 use super::read_timeout::ReadTimeout;
 use super::transport::{HttpConn, Transport};
 use super::write_timeout::WriteTimeout;
+use crate::api;
 use crate::authorization::routes::Routes;
 use crate::context::{Admin, Caller};
 use crate::jmx::Exporter;
@@ -62,12 +63,15 @@ pub struct AdminServer {
 impl AdminServer {
     /// Starts the configured listeners. Failures are logged and do not stop the server.
     pub fn start(server: &Arc<ServerHandle>) -> Self {
-        Self::start_with_api(server, Routes::default())
+        Self::start_with(server, api::routes())
     }
 
-    /// Starts the configured listeners with more routes below `/api/`. Those are behind the console's
-    /// guards, and get an `Access` with each request.
-    pub fn start_with_api(server: &Arc<ServerHandle>, api: Routes) -> Self {
+    /// As [`AdminServer::start`], but without the routes below `/api/` that act as a client.
+    pub fn start_without_client_routes(server: &Arc<ServerHandle>) -> Self {
+        Self::start_with(server, Routes::default())
+    }
+
+    fn start_with(server: &Arc<ServerHandle>, client_routes: Routes) -> Self {
         let admin = ports::admin(server.config());
         let metrics = ports::metrics(server.config());
         for port in admin.iter().chain(&metrics) {
@@ -90,7 +94,7 @@ impl AdminServer {
         let (stop, stopped) = oneshot::channel();
         let server = server.clone();
         let body = move || {
-            let admin = admin.map(|port| (port, router(state.clone(), api)));
+            let admin = admin.map(|port| (port, router(state.clone(), client_routes)));
             let metrics = metrics.into_iter().map(|port| (port, metrics_router(state.clone())));
             let exporters = exporters
                 .into_iter()
