@@ -1,13 +1,13 @@
 //! TLS and SASL from the client settings: `zookeeper.client.secure`,
 //! `zookeeper.ssl.*` and `zookeeper.sasl.*`.
 
-use std::fmt::Display;
+use std::error::Error;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use client::{Credentials, Identity, KerberosLogin, Tickets};
-use config::{Krb5Conf, Origin, SystemProperties, login_config};
+use config::{Krb5Conf, LoginFileError, Origin, SystemProperties, login_config};
 use ops::Failure;
 use tls::rustls::ClientConfig;
 use tls::{Family, Password, Settings, StoreFile, StoreKind};
@@ -18,13 +18,39 @@ use crate::addressing;
 #[derive(Debug, Clone)]
 pub struct ClientSettings(SystemProperties);
 
+/// Why the settings cannot be read.
+#[derive(Debug, thiserror::Error)]
+enum SettingsError {
+    #[error("{origin}: {reason}")]
+    Options { origin: Origin, reason: String },
+    #[error("the client configuration {file} cannot be read: {cause}")]
+    File { file: String, cause: Box<dyn Error> },
+}
+
+/// Why the configured SASL identity cannot be used.
+#[derive(Debug, thiserror::Error)]
+enum SaslError {
+    #[error(transparent)]
+    LoginFile(#[from] LoginFileError),
+    #[error(transparent)]
+    Container(#[from] config::Error),
+    #[error("{path}, section {section}: {cause}", path = .path.display())]
+    Kerberos { path: PathBuf, section: String, cause: Box<dyn Error> },
+    #[error("zookeeper.fips-mode=true forbids DIGEST-MD5")]
+    DigestForbidden,
+    #[error("{path}: {cause}", path = .path.display())]
+    Credentials { path: PathBuf, cause: Box<dyn Error> },
+}
+
 impl ClientSettings {
     /// Reads `CLIENT_JVMFLAGS` and `JVMFLAGS`, then `-Dname=value` words, then a properties file.
     ///
     /// # Errors
     /// When the file or a variable cannot be read.
     pub fn load(properties: &[String], file: Option<&str>) -> Result<Self, Failure> {
-        settings(properties, file).map(ClientSettings).map_err(Failure::invalid)
+        settings(properties, file)
+            .map(ClientSettings)
+            .map_err(|error| Failure::invalid(error.to_string()))
     }
 
     /// `zookeeper.client.secure`
@@ -61,7 +87,11 @@ impl ClientSettings {
 
     /// The SASL identity, if one is configured.
     pub fn login(&self) -> Result<Option<Identity>, Failure> {
-        login(&self.0).map_err(Failure::invalid)
+        login(&self.0).map_err(|error| {
+            Failure::invalid(format!(
+                "Cannot set up SASL: {error}; -Dzookeeper.sasl.client=false connects without it"
+            ))
+        })
     }
 
     /// `jute.maxbuffer`, if it is set to a number.
@@ -72,15 +102,15 @@ impl ClientSettings {
 
 /// The settings of the environment (`CLIENT_JVMFLAGS`, `JVMFLAGS`), those of `-D` words above them,
 /// and those of a client configuration above all.
-fn settings(words: &[String], file: Option<&str>) -> Result<SystemProperties, String> {
+fn settings(words: &[String], file: Option<&str>) -> Result<SystemProperties, SettingsError> {
     let mut settings = SystemProperties::from_client_process(words.iter().map(String::as_str));
     if let Some((origin, reason)) = settings.unreadable_options() {
-        return Err(format!("{origin}: {reason}"));
+        return Err(SettingsError::Options { origin: origin.clone(), reason: reason.to_owned() });
     }
     let Some(file) = file else { return Ok(settings) };
-    let refused = |why: String| format!("the client configuration {file} cannot be read: {why}");
-    let bytes = std::fs::read(file).map_err(|error| refused(error.to_string()))?;
-    let read = config::parse_properties(&bytes).map_err(|error| refused(error.to_string()))?;
+    let refused = |cause| SettingsError::File { file: file.to_owned(), cause };
+    let bytes = std::fs::read(file).map_err(|error| refused(error.into()))?;
+    let read = config::parse_properties(&bytes).map_err(|error| refused(error.into()))?;
     for entry in read.iter() {
         let origin = Origin::File { path: file.into(), line: entry.line };
         settings.set(&entry.key, &entry.value, origin);
@@ -105,16 +135,13 @@ pub(crate) fn report_reload(error: &tls::ReloadError) {
 }
 
 /// The SASL identity: section `Client` of the login configuration, if there is one.
-fn login(settings: &SystemProperties) -> Result<Option<Identity>, String> {
+fn login(settings: &SystemProperties) -> Result<Option<Identity>, SaslError> {
     const WANTED: &str = "zookeeper.sasl.client";
     if settings.value(WANTED).is_some() && !settings.is_true(WANTED) {
         return Ok(None);
     }
-    let refused = |why: &dyn Display| {
-        format!("Cannot set up SASL: {why}; -Dzookeeper.sasl.client=false connects without it")
-    };
-    let Some((path, logins)) = login_config(settings).map_err(|error| refused(&error))? else {
-        return container_login().map_err(|why| refused(&why));
+    let Some((path, logins)) = login_config(settings)? else {
+        return Ok(container_login()?);
     };
     let section = settings.value("zookeeper.sasl.clientconfig").unwrap_or("Client");
     if logins.section(section).is_none() {
@@ -126,7 +153,11 @@ fn login(settings: &SystemProperties) -> Result<Option<Identity>, String> {
         let krb5 = Krb5Conf::read(settings);
         let tickets = Tickets::new(&login, krb5.realm(), krb5.kdcs.clone())
             .map(|tickets| tickets.allow_weak_crypto(krb5.allows_weak_crypto))
-            .map_err(|error| refused(&format!("{}, section {section}: {error}", path.display())))?;
+            .map_err(|error| SaslError::Kerberos {
+                path,
+                section: section.to_owned(),
+                cause: error.into(),
+            })?;
         const CANONICAL: &str = "zookeeper.sasl.client.canonicalize.hostname";
         return Ok(Some(Identity::Kerberos {
             tickets: Arc::new(tickets),
@@ -135,11 +166,11 @@ fn login(settings: &SystemProperties) -> Result<Option<Identity>, String> {
         }));
     }
     if settings.is_true("zookeeper.fips-mode") {
-        return Err(refused(&"zookeeper.fips-mode=true forbids DIGEST-MD5"));
+        return Err(SaslError::DigestForbidden);
     }
-    let credentials = Credentials::of_section(&logins, section);
-    let credentials = credentials.map_err(|error| refused(&format!("{}: {error}", path.display())));
-    credentials.map(|credentials| Some(credentials.into()))
+    let credentials = Credentials::of_section(&logins, section)
+        .map_err(|error| SaslError::Credentials { path, cause: error.into() })?;
+    Ok(Some(credentials.into()))
 }
 
 /// The user that Bitnami's image gives its own shell.

@@ -10,12 +10,34 @@ use ops::admin_port::{AdminClient, Error, Method, StatusCode, Url, parse_url};
 use ops::{Failure, FailureKind};
 
 use super::{Address, Target, parse_servers};
-use crate::client_port::{ASK_TIMEOUT, ClientPort};
+use crate::client_port::{ASK_TIMEOUT, AskError, ClientPort};
 use crate::output::Output;
 use crate::tls_probe::speaks_tls;
 
 /// Far above a server's list of its ports; it stops the endless answer of another program.
 const PORTS_MAX_BYTES: usize = 4096;
+
+/// Why a server's admin port was not found. The text completes a sentence that begins with the
+/// server.
+#[derive(Debug, thiserror::Error)]
+enum AdminNotFound {
+    #[error(transparent)]
+    Ask(#[from] AskError),
+    #[error("does not tell it: it is Apache ZooKeeper or an older Oxkeeper")]
+    NotTold,
+    #[error("uses TLS on neither port")]
+    NoTls,
+    #[error("has it at {port} without TLS, which exposes the password")]
+    ExposesPassword { port: u16 },
+    #[error("has none open; see admin.enableServer and its log")]
+    NoneOpen,
+    #[error(transparent)]
+    InvalidUrl(Error),
+    #[error("names {candidate}, where another server answers")]
+    OtherServer { candidate: Server },
+    #[error("names {candidate}: {error}")]
+    NoAnswer { candidate: Server, error: Error },
+}
 
 impl Target {
     /// Parses the named admin ports. A URL without a scheme means HTTPS if there are TLS files and
@@ -46,50 +68,44 @@ impl Target {
             return Ok(urls);
         }
         let problems = servers.iter().zip(found).filter_map(|(server, found)| {
-            Some(format!("{server} {}", found.err()?.trim_end_matches('.')))
+            Some(format!("{server} {}", found.err()?.to_string().trim_end_matches('.')))
         });
         let problems = problems.collect::<Vec<_>>().join("; ");
         let text = format!("cannot find the admin port: {problems}. Name it with --admin");
         Err(Failure::new(text).with_kind(FailureKind::Unreachable))
     }
 
-    /// Finds the admin port of one server. The error completes a sentence that begins with the
-    /// server.
-    async fn admin_of(&self, port: &ClientPort, server: &Server) -> Result<Url, String> {
+    /// Finds the admin port of one server.
+    async fn admin_of(&self, port: &ClientPort, server: &Server) -> Result<Url, AdminNotFound> {
         // The TLS files may be meant for the admin port alone, which must then use them.
         let is_plain = port.tls.is_some()
             && self.settings.tls.is_none()
             && speaks_tls(server).await == Some(false);
         let asked = if is_plain { ClientPort { tls: None, ..port.clone() } } else { port.clone() };
-        let ports = asked.ask_ports(server).await.map_err(|error| error.to_string())?;
-        let ports = ports.ok_or("does not tell it: it is Apache ZooKeeper or an older Oxkeeper")?;
+        let ports = asked.ask_ports(server).await?.ok_or(AdminNotFound::NotTold)?;
         let has_password = self.logins.iter().any(|login| login.starts_with("digest:"));
         let (scheme, admin) = match (&ports.https, &ports.http) {
             (Some(https), http) if port.tls.is_some() || self.has_tls_files() || http.is_none() => {
                 ("https", https)
             }
-            (_, Some(_)) if is_plain => return Err("uses TLS on neither port".to_owned()),
+            (_, Some(_)) if is_plain => return Err(AdminNotFound::NoTls),
             (_, Some(http)) if port.tls.is_some() && has_password && !is_loopback(&server.host) => {
-                return Err(format!(
-                    "has it at {} without TLS, which exposes the password",
-                    http.number
-                ));
+                return Err(AdminNotFound::ExposesPassword { port: http.number });
             }
             (_, Some(http)) => ("http", http),
-            _ => return Err("has none open; see admin.enableServer and its log".to_owned()),
+            _ => return Err(AdminNotFound::NoneOpen),
         };
         let mut problem = None;
         for candidate in candidates(&server.host, admin) {
             let url =
-                parse_url(&format!("{scheme}://{candidate}")).map_err(|error| error.to_string())?;
+                parse_url(&format!("{scheme}://{candidate}")).map_err(AdminNotFound::InvalidUrl)?;
             match self.ports_at(&url).await {
                 Ok(Some(other)) if other.process == ports.process => return Ok(url),
-                Ok(_) => problem
-                    .get_or_insert(format!("names {candidate}, where another server answers")),
-                Err(error) => problem.get_or_insert(format!("names {candidate}: {error}")),
+                Ok(_) => problem.get_or_insert(AdminNotFound::OtherServer { candidate }),
+                Err(error) => problem.get_or_insert(AdminNotFound::NoAnswer { candidate, error }),
             };
         }
-        Err(problem.unwrap_or_default())
+        Err(problem.expect("the known host is always a candidate"))
     }
 
     /// The client port of the first named admin port that answers.
