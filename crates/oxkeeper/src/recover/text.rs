@@ -22,7 +22,7 @@ pub(super) fn servers_json(config: &Config, survey: &Survey<'_>) -> Vec<Value> {
             "epoch": status.map(|it| it.history_end.peer_epoch),
             "zxid": status.map(|it| it.history_end.zxid.to_string()),
             "digest": status.and_then(|it| it.digests.first()).map(|(_, digest)| digest.to_string()),
-            "data": survivor.map_or("no answer", Survivor::condition),
+            "data": survivor.map_or_else(|| "no answer".to_owned(), Survivor::condition),
         })
     };
     config.ensemble.membership.members.values().map(row).collect()

@@ -15,7 +15,7 @@ use storage::{DirsError, DirsLock};
 use zab::Epoch;
 
 pub use self::plan::{Plan, Refusal, Source};
-pub use self::survivor::Survivor;
+pub use self::survivor::{NoStatus, Survivor};
 use crate::ensemble::Topology;
 use crate::pipeline::recovery;
 use crate::settings;

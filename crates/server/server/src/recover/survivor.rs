@@ -1,6 +1,7 @@
 //! What is known of each server that is left.
 
-use std::thread;
+use std::sync::Arc;
+use std::{io, thread};
 
 use membership::{Configuration, Membership};
 use proto::{ServerId, Zxid};
@@ -15,9 +16,20 @@ pub struct Survivor {
     /// The server's id.
     pub id: ServerId,
     /// The server's history, or why that is unknown.
-    pub status: Result<Status, String>,
+    pub status: Result<Status, NoStatus>,
     pub(super) has_leader: bool,
     pub(super) list: Option<Membership>,
+}
+
+/// Why the history of a [`Survivor`] is unknown.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum NoStatus {
+    /// The query for its vote has failed.
+    #[error("its election port is open, but sends no vote: {0}")]
+    NoVote(Arc<io::Error>),
+    /// Its vote does not describe its history.
+    #[error("it runs Apache ZooKeeper or an early release")]
+    NotInVote,
 }
 
 impl Survivor {
@@ -42,33 +54,33 @@ impl Survivor {
         let vote = match query_vote(election, addresses) {
             Ok(vote) => vote?,
             Err(error) => {
-                let status = Err(format!("its election port is open, but sends no vote: {error}"));
+                let status = Err(NoStatus::NoVote(Arc::new(error)));
                 return Some(Survivor { id, status, has_leader: false, list: None });
             }
         };
         let config = vote.config.and_then(|text| Configuration::read(&text).ok());
-        let unknown = || "it runs Apache ZooKeeper or an early release".to_owned();
         Some(Survivor {
             id,
-            status: vote.status.map(|status| *status).ok_or_else(unknown),
+            status: vote.status.map(|status| *status).ok_or(NoStatus::NotInVote),
             has_leader: vote.state != ServerState::Looking,
             list: config.map(|config| config.list().clone()),
         })
     }
 
     /// The state of its data, in words.
-    pub fn condition(&self) -> &str {
+    pub fn condition(&self) -> String {
         let status = match &self.status {
             Ok(status) => status,
-            Err(reason) => return reason,
+            Err(reason) => return reason.to_string(),
         };
-        match status.integrity {
+        let condition = match status.integrity {
             Integrity::Damaged { .. } => "damaged or replaced",
             _ if status.history_end.zxid == Zxid::ZERO => "empty",
             _ if status.digest_differs || status.has_failed_check => "digest mismatch",
             Integrity::Intact => "intact",
             _ => "copied or restored",
-        }
+        };
+        condition.to_owned()
     }
 
     /// The epoch of an earlier recovery that has set it aside.
