@@ -14,9 +14,7 @@ impl IoThread<'_> {
         let clients = self.conns.values().filter(|conn| !conn.lifecycle.is_word());
         let clients: Vec<ConnId> = clients.map(|conn| conn.id).collect();
         clients.into_iter().for_each(|id| self.close(id));
-        let unanswered: i64 =
-            self.closed_with_requests.values().map(|count| i64::from(*count)).sum();
-        self.closed_with_requests.clear();
+        let unanswered = self.unanswered.forget_all();
         if let Some(audit) = &mut self.handler.audit {
             audit.disconnected_all();
         }

@@ -7,6 +7,7 @@ use proto::{ErrorCode, OpCode, ReplyHeader, SessionId, Zxid};
 use tracing::{debug, info, warn};
 
 use super::thread::IoThread;
+use super::unanswered::StaleReply;
 use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::requests::handler::{count_responses, spliced_bytes};
 use crate::limits::is_read;
@@ -100,11 +101,12 @@ impl IoThread<'_> {
 
     /// Drops a reply for a closed connection. Its requests may have set watches since the close.
     fn drop_stale_reply(&mut self, id: ConnId) -> bool {
-        let Some(count) = self.closed_with_requests.get_mut(&id) else { return false };
+        let reply = self.unanswered.replied(id);
+        if reply == StaleReply::Unexpected {
+            return false;
+        }
         self.shared.metrics.count(Counter::StaleReplies, 1);
-        *count -= 1;
-        if *count == 0 {
-            self.closed_with_requests.remove(&id);
+        if reply == StaleReply::Last {
             self.remove_watches(id);
         }
         true

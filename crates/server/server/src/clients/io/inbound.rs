@@ -22,8 +22,6 @@ use crate::observe::metrics::Counter;
 const CORE_BATCH: usize = 128;
 /// How many reads have their nodes prefetched: about what one turn serves.
 const PREFETCHED_READS: usize = 64;
-/// The rotation step of the polling order; a prime, so that no connection is always first.
-const ROTATION_STEP: usize = 7919;
 
 /// The read path: splits bytes into frames for [`crate::clients::requests::handler::RequestHandler`].
 impl IoThread<'_> {
@@ -37,14 +35,11 @@ impl IoThread<'_> {
         }
     }
 
-    /// Processes the rescheduled connections. The start rotates for fairness: near a limit, the
-    /// first ones get most of the capacity.
+    /// Processes the rescheduled connections.
     pub(super) fn pump_rescheduled(&mut self) {
-        let mut rescheduled = std::mem::take(&mut self.rescheduled);
-        self.turn = self.turn.wrapping_add(ROTATION_STEP);
-        let first = self.turn % rescheduled.len().max(1);
-        rescheduled.rotate_left(first);
-        rescheduled.into_iter().for_each(|id| self.pump_queued(id));
+        for id in self.rescheduled.take_round() {
+            self.pump_queued(id);
+        }
     }
 
     pub(super) fn pump_queued(&mut self, id: ConnId) {

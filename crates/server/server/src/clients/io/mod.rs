@@ -7,6 +7,8 @@ pub(super) mod inbox;
 mod outbound;
 mod quorum_conns;
 pub(super) mod receive_buffer;
+mod rescheduled;
 pub(super) mod send_buffer;
 pub(super) mod thread;
 pub(super) mod turns;
+mod unanswered;

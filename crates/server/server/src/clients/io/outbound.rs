@@ -141,9 +141,7 @@ impl IoThread<'_> {
         self.handler.limits.closed(&conn.in_flight);
         if conn.lifecycle.is_known_to_core() {
             self.remove_watches(id);
-            if conn.fence.with_core() > 0 {
-                self.closed_with_requests.insert(id, conn.fence.with_core());
-            }
+            self.unanswered.closed(id, conn.fence.with_core());
             // The connection's requests must reach the core before its close.
             self.post_requests();
             let last_seen_ms = conn.activity.last_seen_ms();

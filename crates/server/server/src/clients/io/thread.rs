@@ -16,7 +16,9 @@ use tracing::{info, warn};
 use super::buffer_memory::BufferMemory;
 use super::inbox::{IoMessage, WAKE};
 use super::quorum_conns::QuorumConns;
+use super::rescheduled::Rescheduled;
 use super::turns::{Background, Turn};
+use super::unanswered::Unanswered;
 use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::expiry::Expiry;
 use crate::clients::connection::info::ConnInfo;
@@ -53,8 +55,7 @@ pub(crate) struct IoThread<'a> {
     /// An acceptor for each client port. Only the first thread has any.
     pub(in crate::clients) acceptors: Vec<Acceptor>,
     pub(in crate::clients) conns: HashMap<ConnId, Box<Conn>, RandomState>,
-    /// Closed connections, with the number of their requests that the core has yet to answer.
-    pub(in crate::clients) closed_with_requests: HashMap<ConnId, u32, RandomState>,
+    pub(in crate::clients) unanswered: Unanswered,
     pub(in crate::clients) handler: RequestHandler<'a>,
     /// Connections with an earlier login that is still to be compared with a password.
     pub(in crate::clients) unchecked_logins: Vec<ConnId>,
@@ -76,10 +77,7 @@ pub(crate) struct IoThread<'a> {
     messages: Vec<IoMessage>,
     /// Connections to flush at the end of the round.
     pub(super) dirty: Vec<ConnId>,
-    /// Connections to process without a readiness event.
-    pub(super) rescheduled: Vec<ConnId>,
-    /// The rotation of [`IoThread::pump_rescheduled`].
-    pub(in crate::clients) turn: usize,
+    pub(super) rescheduled: Rescheduled,
     /// The output of all clients waits for the next leader; see [`peer::IoItem::Pause`].
     pub(super) is_paused: bool,
     is_stopping: bool,
@@ -110,7 +108,7 @@ impl<'a> IoThread<'a> {
             poll,
             acceptors,
             conns: HashMap::default(),
-            closed_with_requests: HashMap::default(),
+            unanswered: Unanswered::default(),
             handler: RequestHandler {
                 shared,
                 clients,
@@ -142,8 +140,7 @@ impl<'a> IoThread<'a> {
             ciphertext: Vec::new(),
             messages: Vec::new(),
             dirty: Vec::new(),
-            rescheduled: Vec::new(),
-            turn: 0,
+            rescheduled: Rescheduled::default(),
             is_paused: false,
             is_stopping: false,
         })
