@@ -42,8 +42,8 @@ pub enum EntriesError {
 /// Passes `each` every transaction after `after` up to the last of `ends`, in order and as it was
 /// logged.
 ///
-/// Each of `ends` must be found. Logs do not record where an epoch ends, so a file missing there is
-/// detected only if that end is listed.
+/// Logs do not record where an epoch ends, so `ends` has the last transaction of each epoch. Logs
+/// in which an epoch ends elsewhere are refused.
 ///
 /// The transactions must be durable. Another thread may append after them meanwhile; those records
 /// are never read. A purge may run as well: [`EntriesError::BeginningMissing`] if it removed a
@@ -79,7 +79,8 @@ pub fn entries(
             if !has_beginning && record.zxid != after.next() {
                 return Err(EntriesError::BeginningMissing { dir, after });
             }
-            if !record.zxid.follows(last, options.initial_counter) || record.zxid > upto {
+            let is_in_epoch = record.zxid.epoch() == upto.epoch() && record.zxid <= upto;
+            if !record.zxid.follows(last, options.initial_counter) || !is_in_epoch {
                 return Err(EntriesError::Incomplete { dir, last, upto });
             }
             each(record.zxid, record.txn).map_err(EntriesError::Sink)?;

@@ -446,6 +446,24 @@ fn a_truncation_does_not_bring_back_an_abandoned_record() {
 }
 
 #[test]
+fn a_follower_gets_no_abandoned_record_wherever_it_begins() {
+    let vfs = directory(4, &[&[1, 2, 3, 4, 5, 6, 7], &[4, 5], &[EPOCH_2 + 1]]);
+    assert_eq!(load(&vfs).unwrap().1.zxids()[4..], [5, EPOCH_2 + 1]);
+    for after in 1..=4 {
+        let mut sent = Vec::new();
+        let mut each = |zxid: Zxid, _: &[u8]| {
+            sent.push(zxid.0);
+            Ok(())
+        };
+        let ends = [Zxid(5), Zxid(EPOCH_2 + 1)];
+        let options = RecoveryOptions::default();
+        let result = entries(&*vfs, &dirs(), Zxid(after), &ends, &options, &mut each);
+        assert!(!sent.contains(&6), "after {after}: {sent:?}");
+        assert_eq!(result.is_ok(), after == 4);
+    }
+}
+
+#[test]
 fn a_purge_keeps_the_log_that_links_another() {
     let vfs = directory(4, &[&[1, 2, 4, 5], &[2, 5, 6], &[3, 4]]);
     remove_before(&*vfs, &dirs(), Zxid(4), Limits::default()).unwrap();
