@@ -124,10 +124,32 @@ impl Timeline {
         self.snapshot_digest = Some((zxid, digest));
     }
 
-    /// Records which snapshot is left on the disk after newer ones were removed.
+    /// Records which snapshot is the newest on the disk.
     pub fn snapshot_found(&mut self, zxid: Zxid, bytes: u64) {
         self.snapshot = zxid;
         self.snapshot_bytes = bytes;
+    }
+
+    /// Takes over the snapshot of `found`, which was read from the disk. If that is an older one,
+    /// learners need all entries after it, so those before the first known entry are added.
+    pub fn reloaded(&mut self, found: &Timeline) {
+        if found.snapshot < self.snapshot {
+            // The added entries get no hashes, also none that are left from before a gap.
+            self.hashes.truncate(self.count_after(Zxid(i64::MIN)));
+            for run in found.runs.iter().rev() {
+                match self.runs.front_mut() {
+                    Some(known) if run.first >= known.first => continue,
+                    Some(known) if run.first.epoch() == known.first.epoch() => {
+                        let added = known.first.0.abs_diff(run.first.0);
+                        known.bytes += run.bytes * added / run.count();
+                        known.first = run.first;
+                    }
+                    _ => self.runs.push_front(*run),
+                }
+                self.base = found.base;
+            }
+        }
+        self.snapshot_found(found.snapshot, found.snapshot_bytes);
     }
 
     /// The newest snapshot: what it holds, and its size in bytes.
@@ -136,7 +158,7 @@ impl Timeline {
     }
 
     /// The history was truncated after `to`. If snapshots went with it,
-    /// [`Timeline::snapshot_found`] has to report which one is left.
+    /// [`Timeline::reloaded`] has to report which one is left.
     pub fn truncate(&mut self, to: Zxid) {
         self.snapshot = self.snapshot.min(to);
         self.snapshot_digest.take_if(|(zxid, _)| *zxid > to);
@@ -339,6 +361,25 @@ mod tests {
         assert_eq!(timeline.last(), at(1, 6));
         timeline.append(at(4, 1), 10, RecordHash(1));
         assert_eq!(timeline.floor(at(3, 9)), Some(at(1, 6)));
+    }
+
+    #[test]
+    fn an_older_snapshot_brings_back_the_entries_after_it() {
+        let mut found = timeline();
+        found.truncate(at(3, 4));
+        // The start has read only the last log before the snapshot that Java named (4,0).
+        let mut timeline = found.restarted(at(4, 0), 10);
+        (3..6).for_each(|c| timeline.append(at(3, c), 10, RecordHash(c)));
+        timeline.append(at(4, 1), 10, RecordHash(1));
+        timeline.truncate(at(3, 4));
+        timeline.append(at(5, 1), 10, RecordHash(1));
+        timeline.reloaded(&found);
+        assert_eq!(timeline.snapshot(), (at(1, 4), 1000));
+        assert_eq!(timeline.epoch_ends(at(1, 4), at(5, 1)), [at(1, 9), at(3, 4), at(5, 1)]);
+        let floors = [at(1, 1), at(1, 2), at(3, 1)].map(|zxid| timeline.floor(zxid));
+        assert_eq!(floors, [None, Some(at(1, 2)), Some(at(3, 1))]);
+        assert_eq!(timeline.bytes_between(at(1, 9), at(3, 4)), 40);
+        assert_eq!(timeline.fingerprint(at(3, 3)).record, Some(RecordHash(3)));
     }
 
     #[test]

@@ -89,8 +89,8 @@ impl StoredHistory {
     /// Ends a reload of the tree. `found` shows which snapshot is left on the disk.
     pub(crate) fn reloaded(&mut self, found: Option<&Timeline>) {
         self.is_reloading = false;
-        if let Some((zxid, bytes)) = found.map(Timeline::snapshot) {
-            self.timeline.snapshot_found(zxid, bytes);
+        if let Some(found) = found {
+            self.timeline.reloaded(found);
         }
     }
 
