@@ -19,6 +19,7 @@
 #   chromium  the browser that the web console is tested in
 #   deploy Helm, Compose, and what builds and unpacks the container image
 #   rpm    rpmbuild and rpm, which make and test the RPM
+#   systemd  systemd, under which the Debian package is tested
 #   kubernetes  the API server, its controllers and etcd
 #   curator  Apache Curator's own tests, and what makes them run against another server
 #   windows  what builds programs for Windows, and Wine, which runs them
@@ -372,6 +373,12 @@ setup_windows() {
   echo "windows  $(WINEDEBUG=-all wine --version), $(x86_64-w64-mingw32-gcc --version | head -n 1)"
 }
 
+setup_systemd() {
+  { [ -x /lib/systemd/systemd ] && have ip; } || apt_install systemd iproute2 ||
+    { miss systemd "no systemd or ip command; install systemd and iproute2"; return; }
+  /lib/systemd/systemd --version | sed -n 1p
+}
+
 setup_rpm() {
   { have rpmbuild && have ip; } || apt_install rpm iproute2 ||
     { miss rpm "no rpmbuild or ip command; install rpm and iproute2"; return; }
@@ -410,12 +417,12 @@ setup_etcd() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 prometheus chromium deploy rpm
+[ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 prometheus chromium deploy rpm systemd
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | rpm | kubernetes | windows | cross | delay | etcd) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | rpm | systemd | kubernetes | windows | cross | delay | etcd) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, prometheus, chromium, deploy, rpm, kubernetes, windows, cross, delay and etcd" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, prometheus, chromium, deploy, rpm, systemd, kubernetes, windows, cross, delay and etcd" >&2
       exit 2
       ;;
   esac

@@ -45,10 +45,13 @@ allow_data_directories() {
   fi
 }
 
+# The argument is the program that restarts the service. A server that does not start is no reason
+# to leave the package half installed.
 restart_if_running() {
   if [ -d "$DPKG_ROOT/run/systemd/system" ]; then
     systemctl daemon-reload
-    systemctl try-restart zookeeper.service
+    "$1" try-restart zookeeper.service ||
+      echo "The server has not started again. See: systemctl status zookeeper" >&2
   fi
 }
 

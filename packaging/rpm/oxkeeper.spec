@@ -57,7 +57,7 @@ if [ "$1" = 1 ]; then
   allow_data_directories
   print_next_step
 fi
-restart_if_running
+restart_if_running systemctl
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then

@@ -16,6 +16,7 @@ mod server_options;
 mod shell;
 mod start_report;
 mod system;
+mod systemd;
 mod tool;
 mod version;
 mod word;

@@ -22,7 +22,7 @@ use tracing::{error, info, warn};
 use crate::self_check::SelfCheck;
 use crate::system::PerfData;
 use crate::version::version;
-use crate::{server_options, start_report};
+use crate::{server_options, start_report, systemd};
 
 pub(crate) const FROM_ENV: &str = "--from-env";
 
@@ -157,13 +157,15 @@ fn start_and_serve(
             }
         }
         start_report::started();
+        systemd::spawn_reports(server.handle());
         self_check.clone().into_iter().for_each(SelfCheck::spawn);
         failures.recv().await
     };
     Ok(match signals.wait_for(failure) {
         Outcome::Signal(name) => {
             info!("{name} received, stopping");
-            server.hand_over();
+            systemd::stopping();
+            server.prepare_stop();
             server.stop();
             info!("Exiting normally");
             Code::Finished
@@ -223,6 +225,9 @@ fn start(
     notes.iter().for_each(|note| warn!("{note}"));
     if waits_for_own_name(&config) {
         start_report::started();
+        systemd::ready("Waiting until the server's own host name resolves");
+    } else {
+        systemd::status("Loading the data");
     }
     let banner = Banner::new(&config);
     let is_audited = config.audit.enabled;
@@ -247,11 +252,12 @@ fn start(
     Ok(server)
 }
 
-/// Reports a fatal error to the log, to standard error and to the start script.
+/// Reports a fatal error to the log, to standard error, to the start script and to systemd.
 fn report_fatal(error: &dyn std::fmt::Display, line: Option<&str>, code: Code) -> Code {
     error!("{error}");
     logging::print_error(&format!("oxkeeper: {error}"));
     start_report::problem(&error.to_string());
+    systemd::status(&error.to_string());
     if let Some(line) = line {
         logging::print_error(line);
     }

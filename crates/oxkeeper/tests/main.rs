@@ -16,3 +16,5 @@ mod java_command_line;
 mod members;
 mod program;
 mod scripts;
+mod stop;
+mod systemd;

@@ -200,6 +200,7 @@ fn make_packages(args: &Args, system: &System, folder: &Path, out: &Path) -> Res
     print_size(&deb)?;
     if args.check && system.target.is_none() {
         check::package(&deb)?;
+        deb::check_under_systemd(&root, &deb)?;
     }
     if let Some(rpm) = rpm::pack(&root, &files, out, system.processor(), args.dev)? {
         print_size(&rpm)?;

@@ -4,4 +4,4 @@
 #[cfg_attr(windows, path = "windows.rs")]
 mod platform;
 
-pub(crate) use platform::{PerfData, is_running, load, migrate};
+pub(crate) use platform::{PerfData, is_running, load, migrate, send_datagram};

@@ -1,8 +1,14 @@
+use std::ffi::OsStr;
 use std::io;
 
 /// Only `zkServer.sh` needs this, and it does not run on Windows.
 pub(crate) fn is_running(_: u32) -> bool {
     false
+}
+
+/// Only systemd needs this.
+pub(crate) fn send_datagram(_: &OsStr, _: &[u8]) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 /// The file that makes a server known to `jps`.

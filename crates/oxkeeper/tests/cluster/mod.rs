@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -45,6 +46,11 @@ impl Cluster {
         format!("server.{id}=127.0.0.1:{quorum}:{election};127.0.0.1:{client}")
     }
 
+    /// A server that is started while this socket exists takes it for systemd's.
+    pub fn notify_socket(&self, id: usize) -> PathBuf {
+        self.folder.path().join(format!("{id}.notify"))
+    }
+
     /// Starts a pod of a StatefulSet with this many replicas.
     pub fn launch(&mut self, id: usize, replicas: usize) {
         let dir = self.folder.path().join(id.to_string());
@@ -58,10 +64,12 @@ impl Cluster {
             self.settings
         );
         let log = File::options().append(true).create(true).open(dir.with_extension("log"));
+        let systemd = Some(self.notify_socket(id)).filter(|path| path.exists());
         let child = oxkeeper(&["server", "--from-env"])
             .envs(["ZOO_DATA_DIR", "ZOO_DATA_LOG_DIR", "ZOO_CONF_DIR"].map(|name| (name, &dir)))
             .envs([("ZOO_SERVERS", list.join(" ")), ("ZOO_CFG_EXTRA", extra)])
             .envs([("HOSTNAME", format!("zk-{}", id - 1)), ("ZOO_SYNC_LIMIT", "10".into())])
+            .envs(systemd.map(|path| ("NOTIFY_SOCKET", path)))
             .stdout(log.unwrap())
             .stderr(Stdio::null())
             .spawn();

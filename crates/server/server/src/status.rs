@@ -21,6 +21,8 @@ pub enum State {
     Serving,
     /// There is no leader.
     Electing,
+    /// A stop has begun: no client is accepted, and the threads run on to answer the others.
+    Draining,
     Stopping,
 }
 
@@ -98,6 +100,7 @@ impl Status {
             0 => State::Starting,
             1 if self.unwritten_views.load(Ordering::Acquire) == 0 => State::Serving,
             1 | 2 => State::Electing,
+            3 => State::Draining,
             _ => State::Stopping,
         }
     }
@@ -117,9 +120,10 @@ impl Status {
         let _ = self.unwritten_views.fetch_update(Ordering::AcqRel, Ordering::Acquire, less);
     }
 
-    /// Changes the state, unless the server is stopping.
+    /// Changes the state, unless that would take back a stop.
     pub(crate) fn set_state(&self, state: State) {
-        let change = |now| (now != State::Stopping as u8).then_some(state as u8);
+        let is_allowed = |now| now < State::Draining as u8 || state == State::Stopping;
+        let change = |now| is_allowed(now).then_some(state as u8);
         let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, change);
     }
 

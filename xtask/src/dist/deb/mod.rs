@@ -8,6 +8,7 @@ use anyhow::{Context, Result, bail};
 use tempfile::TempDir;
 
 use super::layout::CONF;
+use super::optional::run_or_skip;
 use super::{VERSION, copy, done};
 
 const MAINTAINER_SCRIPTS: [&str; 4] = ["preinst", "postinst", "prerm", "postrm"];
@@ -43,6 +44,12 @@ pub fn pack(root: &Path, files: &Path, out: &Path, processor: &str) -> Result<Pa
     // The order is part of the format.
     done(ar.args(["debian-binary", "control.tar.gz", "data.tar.gz"]), "ar (of binutils)")?;
     Ok(package)
+}
+
+/// Installs, upgrades and purges the package on three hosts made of namespaces.
+pub fn check_under_systemd(root: &Path, package: &Path) -> Result<()> {
+    let mut script = Command::new(root.join("packaging/deb/tests/run.sh"));
+    run_or_skip(script.arg(package), "the test of the Debian package under systemd").map(drop)
 }
 
 /// The name of a processor in Debian and in container images.

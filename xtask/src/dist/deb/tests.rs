@@ -194,3 +194,22 @@ fn a_purge_deletes_only_text_logs() {
         assert_eq!(machine.read(name), content, "{name}");
     }
 }
+
+#[test]
+fn an_upgrade_and_a_removal_obey_the_sites_restart_policy() {
+    for (policy, expected) in [
+        (0, "daemon-reload daemon-reload try-restart disable stop daemon-reload "),
+        (101, "daemon-reload daemon-reload disable daemon-reload "),
+    ] {
+        let machine = Machine::new();
+        machine.dpkg(&["-i", "ours.deb"]);
+        fs::create_dir_all(machine.path("root/run/systemd/system")).unwrap();
+        machine.write("root/usr/sbin/policy-rc.d", &format!("#!/bin/sh\nexit {policy}\n"));
+        // The server fails to start, which must not fail the upgrade.
+        let systemctl = "printf '%s ' $1 >> \"$DPKG_ROOT/calls\"; [ $1 != try-restart ]";
+        machine.write("tools/systemctl", &format!("#!/bin/sh\n{systemctl}\n"));
+        machine.dpkg(&["-i", "ours.deb"]);
+        machine.dpkg(&["-r", "oxkeeper"]);
+        assert_eq!(machine.read("calls"), expected);
+    }
+}

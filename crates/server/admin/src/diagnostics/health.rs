@@ -19,7 +19,9 @@ pub(crate) async fn ready(State(admin): State<Arc<Admin>>) -> (StatusCode, Strin
     let reason = match server.status().state() {
         control::State::Starting => "not ready: data is being loaded\n",
         control::State::Electing => "not ready: there is no leader\n",
-        control::State::Stopping => "not ready: the server is being stopped\n",
+        control::State::Draining | control::State::Stopping => {
+            "not ready: the server is being stopped\n"
+        }
         control::State::Serving if server.status().is_log_disk_full() => {
             "not ready: the disk of the transaction log is full; reads are served, writes wait\n"
         }

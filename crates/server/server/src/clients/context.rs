@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicI32, AtomicUsize};
+use std::sync::mpsc;
 use std::{fmt, io};
 
 use mio::Poll;
@@ -90,6 +91,15 @@ impl Clients {
     /// Sends a message to every I/O thread.
     pub(crate) fn broadcast(&self, message: impl Fn() -> IoMessage) {
         self.inboxes.iter().for_each(|inbox| inbox.send(message()));
+    }
+
+    /// Closes the connections of all clients once their requests are answered, and waits for that.
+    pub(crate) fn drain_all(&self) {
+        let (waiting_stop, drained) = mpsc::channel();
+        self.broadcast(|| IoMessage::DrainAll(waiting_stop.clone()));
+        drop(waiting_stop);
+        // Nothing is sent: the wait ends when the last I/O thread drops its sender.
+        let _ = drained.recv();
     }
 }
 

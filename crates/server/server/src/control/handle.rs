@@ -324,9 +324,9 @@ impl ServerHandle {
         self.post(Input::CloseSession(session));
     }
 
-    /// Closes a client's connection; its session stays valid.
+    /// Closes a client's connection once its requests are answered; its session stays valid.
     pub fn close_connection(&self, conn: peer::ConnId) {
-        self.clients.send(conn.io(), IoMessage::Close(conn));
+        self.clients.send(conn.io(), IoMessage::Drain(conn));
     }
 
     /// Resets the counters of all connections, or of those on one kind of port.

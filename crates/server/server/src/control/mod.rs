@@ -24,6 +24,7 @@ pub use crate::clients::{ConnInfo, ConnStats, NO_OPERATION};
 pub use crate::observe::snapshot_status::{SnapshotError, SnapshotFile};
 pub use crate::pipeline::RestoreError;
 pub use crate::status::{Mode, State, Status};
+pub use zab::ZabState;
 
 // The other members.
 pub use self::monitoring::member_ports::MemberPort;

@@ -196,9 +196,16 @@ impl Server {
         self.admin.metrics_addresses()
     }
 
-    /// Lets a follower take over if this server leads, within two seconds. To be followed by
-    /// [`Server::stop`].
-    pub fn hand_over(&self) {
+    pub fn handle(&self) -> Arc<ServerHandle> {
+        self.handle.clone()
+    }
+
+    /// Fails the readiness probe, refuses new clients, and closes the others once their requests are
+    /// answered. A leader then lets a follower take over. It takes up to seven seconds, and is to
+    /// be followed by [`Server::stop`].
+    pub fn prepare_stop(&self) {
+        self.shared.status.set_state(State::Draining);
+        self.clients.drain_all();
         self.handle.hand_over_before_stop();
     }
 

@@ -16,6 +16,7 @@ pub(in crate::clients) struct Lifecycle {
     /// The handshake resumes an existing session.
     renews: bool,
     has_moved: bool,
+    is_draining: bool,
     is_closing: bool,
 }
 
@@ -63,6 +64,11 @@ impl Lifecycle {
         self.is_closing = true;
     }
 
+    /// Takes no further frame, so that the connection can be closed with all requests answered.
+    pub(crate) fn drain(&mut self) {
+        self.is_draining = true;
+    }
+
     /// `None` until the handshake has succeeded.
     pub(crate) fn session(&self) -> Option<SessionId> {
         self.session
@@ -71,6 +77,11 @@ impl Lifecycle {
     /// Whether the next frame is the handshake.
     pub(crate) fn is_new(&self) -> bool {
         self.phase == Phase::New
+    }
+
+    /// Whether the core has yet to answer the handshake.
+    pub(crate) fn is_connecting(&self) -> bool {
+        self.phase == Phase::Connecting && !self.is_closing
     }
 
     /// Whether the next frame is a request.
@@ -90,12 +101,16 @@ impl Lifecycle {
 
     /// Whether a frame may be processed now.
     pub(crate) fn takes_frames(&self) -> bool {
-        !self.is_closing && matches!(self.phase, Phase::New | Phase::Ready)
+        !self.is_closing && !self.is_draining && matches!(self.phase, Phase::New | Phase::Ready)
     }
 
     /// Whether the session is at another server, so that the next input closes the connection.
     pub(crate) fn has_moved(&self) -> bool {
         self.has_moved
+    }
+
+    pub(crate) fn is_draining(&self) -> bool {
+        self.is_draining
     }
 
     pub(crate) fn is_closing(&self) -> bool {

@@ -141,6 +141,13 @@ impl Conn {
         self.inbound.is_held() || self.readiness.is_readable()
     }
 
+    /// Whether the connection is draining, and the core owes it no answer.
+    pub(in crate::clients) fn is_drained(&self) -> bool {
+        self.lifecycle.is_draining()
+            && !self.lifecycle.is_connecting()
+            && self.fence.with_core() == 0
+    }
+
     /// The session; 0 until the handshake has succeeded.
     pub(in crate::clients) fn session_id(&self) -> SessionId {
         self.lifecycle.session().unwrap_or_default()

@@ -51,8 +51,10 @@ pub(crate) enum IoMessage {
     PasswordChecked,
     /// Reset the counters of all connections, or of those on one kind of port (`crst`).
     ResetStats { are_secure: Option<bool> },
-    /// Close one connection (`shed_connections`).
-    Close(ConnId),
+    /// Close one connection once its requests are answered (`shed_connections`).
+    Drain(ConnId),
+    /// Do that with all clients, and then drop the sender.
+    DrainAll(Sender<()>),
     /// Close a connection whose watches hold this much memory.
     CloseForWatches { conn: ConnId, bytes: usize },
     /// Close the connections of all clients: there is no leader, or another tree is restored.

@@ -2,6 +2,7 @@
 
 pub(super) mod buffer_memory;
 mod deliver;
+mod drain;
 pub(super) mod inbound;
 pub(super) mod inbox;
 mod outbound;

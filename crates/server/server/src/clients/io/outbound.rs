@@ -9,6 +9,7 @@ use tracing::debug;
 use super::send_buffer::LimitedWriter;
 use super::thread::IoThread;
 use crate::clients::connection::pacing::TURN_BYTES;
+use crate::clients::connection::state::Conn;
 
 /// Java sends long answers in pieces of this size, and counts each as a packet.
 const WORD_CHUNK_BYTES: usize = 8192;
@@ -107,7 +108,9 @@ impl IoThread<'_> {
         }
         match flushed {
             Ok(Flushed::All) if !conn.out.has_queue() => {
-                if conn.lifecycle.is_closing() {
+                if conn.is_drained() {
+                    self.close_drained(id);
+                } else if conn.lifecycle.is_closing() {
                     self.close(id);
                 }
             }
@@ -126,12 +129,18 @@ impl IoThread<'_> {
         }
     }
 
-    /// Closes a connection and releases its watches and limits.
+    /// Closes a connection at once.
     pub(in crate::clients) fn close(&mut self, id: ConnId) {
-        let Some(mut conn) = self.conns.remove(&id) else { return };
-        self.close_secure(&mut conn);
+        let Some(conn) = self.release(id) else { return };
         // Fails only if the client has already disconnected.
         let _ = conn.socket.shutdown(Shutdown::Both);
+    }
+
+    /// Ends a connection and releases its watches and limits. The caller closes its socket.
+    pub(super) fn release(&mut self, id: ConnId) -> Option<Box<Conn>> {
+        let mut conn = self.conns.remove(&id)?;
+        self.close_secure(&mut conn);
+        self.end_drain(&conn);
         self.clients.connections.leave(conn.ip());
         self.memory.release(&conn);
         self.handler.delays.take(id);
@@ -152,6 +161,7 @@ impl IoThread<'_> {
             net::java_address(conn.address),
             conn.session_text()
         );
+        Some(conn)
     }
 
     /// Sends the answer to a four-letter word, then closes the connection.

@@ -14,6 +14,7 @@ use queues::EventLoopInbox;
 use tracing::{info, warn};
 
 use super::buffer_memory::BufferMemory;
+use super::drain::Drains;
 use super::inbox::{IoMessage, WAKE};
 use super::quorum_conns::QuorumConns;
 use super::rescheduled::Rescheduled;
@@ -78,6 +79,7 @@ pub(crate) struct IoThread<'a> {
     /// Connections to flush at the end of the round.
     pub(super) dirty: Vec<ConnId>,
     pub(super) rescheduled: Rescheduled,
+    pub(super) drains: Drains,
     /// The output of all clients waits for the next leader; see [`peer::IoItem::Pause`].
     pub(super) is_paused: bool,
     is_stopping: bool,
@@ -141,6 +143,7 @@ impl<'a> IoThread<'a> {
             messages: Vec::new(),
             dirty: Vec::new(),
             rescheduled: Rescheduled::default(),
+            drains: Drains::default(),
             is_paused: false,
             is_stopping: false,
         })
@@ -184,6 +187,7 @@ impl<'a> IoThread<'a> {
             self.run_background();
             self.enforce_memory_limit();
             self.admit_large_writes();
+            self.drains.report_if_done();
             self.handler.linearizable.publish(&self.shared.metrics);
             self.shared.metrics.latencies.publish(&mut self.handler.timing.latencies);
             let shared = &self.shared;
@@ -225,11 +229,18 @@ impl<'a> IoThread<'a> {
         let load = self.handler.load.next_ms();
         let delay = self.handler.delays.next_ms();
         let handshake = self.handshake_deadlines.front().map(|(at_ms, _)| *at_ms);
-        let next_ms =
-            [self.expiry.next_ms(), accept, stall, handshake, self.memory.check_ms, load, delay]
-                .into_iter()
-                .flatten()
-                .min()?;
+        let drain = self.drains.next_ms();
+        let timers = [
+            self.expiry.next_ms(),
+            accept,
+            stall,
+            handshake,
+            self.memory.check_ms,
+            load,
+            delay,
+            drain,
+        ];
+        let next_ms = timers.into_iter().flatten().min()?;
         let wait_ms = (next_ms - self.shared.clock.monotonic_ms()).max(0);
         // Round up, because the clock is read in whole milliseconds.
         Some(Duration::from_millis(wait_ms as u64 + 1))
@@ -265,7 +276,8 @@ impl<'a> IoThread<'a> {
                         })
                         .for_each(|conn| conn.stats.reset());
                 }
-                IoMessage::Close(conn) => self.close(conn),
+                IoMessage::Drain(conn) => self.drain(conn),
+                IoMessage::DrainAll(waiting_stop) => self.drain_all(waiting_stop),
                 IoMessage::CloseForWatches { conn, bytes } => self.close_for_watches(conn, bytes),
                 IoMessage::DisconnectAll => self.disconnect_all(),
                 IoMessage::Stop => self.is_stopping = true,
@@ -314,7 +326,9 @@ impl<'a> IoThread<'a> {
     }
 
     fn ready(&mut self, id: ConnId, readable: bool, writable: bool, half_closed: bool) {
-        let Some(conn) = self.conns.get_mut(&id) else { return };
+        let Some(conn) = self.conns.get_mut(&id) else {
+            return self.drains.discard_input(id);
+        };
         if !conn.readiness.is_readable() {
             conn.timing.became_readable(self.handler.now_us);
         }
@@ -373,6 +387,7 @@ impl<'a> IoThread<'a> {
         {
             self.close_if_new(id);
         }
+        self.end_overdue_drains();
         for at in 0..self.acceptors.len() {
             if self.acceptors[at].retry_ms().is_some_and(|at_ms| at_ms <= now_ms) {
                 self.accept(at);

@@ -168,6 +168,11 @@ const ENSEMBLES: &[Entry] = &[
         "Java waits for `syncLimit`. `oxkeeper.heartbeatTimeoutMs=0` restores that.",
     ),
     (
+        "A stopping server answers first",
+        "It [answers the requests that it has taken](hosts.md#stop) before it closes a connection. \
+         Java closes at once, and may still apply those writes.",
+    ),
+    (
         "A stopping leader hands over",
         "On SIGTERM it [transfers the leadership](../guide/ensembles.md#move-the-leader) if the other \
          servers support that. Java's exit causes an election.",
