@@ -1,7 +1,7 @@
 //! Tells systemd when the server is ready, what it is doing, and that it stops (`Type=notify`).
 //!
 //! The server is ready when it has a role, so a tool that restarts host after host waits for each.
-//! It also counts as ready when it finds no leader: the other members may start only after it.
+//! It also counts as ready when it finds no leader, or such a tool would never start the others.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -53,7 +53,7 @@ pub(crate) enum IoMessage {
     ResetStats { are_secure: Option<bool> },
     /// Close one connection once its requests are answered (`shed_connections`).
     Drain(ConnId),
-    /// Do that with all clients, and then drop the sender.
+    /// Close all clients' connections once their requests are answered, and then drop the sender.
     DrainAll(Sender<()>),
     /// Close a connection whose watches hold this much memory.
     CloseForWatches { conn: ConnId, bytes: usize },
