@@ -51,6 +51,10 @@ pub(crate) fn run(args: &RecoverArgs, target: &TargetArgs, output: Output) -> Ou
         return Err(failure(STOP_FIRST).with_kind(FailureKind::Conflict));
     }
     if !args.yes {
+        if output.is_json {
+            // Standard output is for the result alone.
+            eprintln!("{}{}\n", text::servers(&config, &survey), summary.join("\n"));
+        }
         let question = format!("Recover server {}; acknowledged writes may be lost", survey.me);
         block_on(async { prompt::confirm(&question).await.map(|()| 0) })?;
         // Servers may have returned while the question was open.

@@ -51,7 +51,12 @@ pub(super) fn plan(config: &Config, survey: &Survey<'_>, plan: &Plan) -> Vec<Str
         let joins = format!("Server {me} joins server {source}, which has been recovered.");
         let lost = "May be lost: writes that only this server has. Its files are set aside.";
         let mut lines = vec![joins, voters, lost.to_owned()];
-        if !plan.recovery.is_origin_of(status.and_then(|it| it.ensemble)) {
+        // Java's files have no id, so nothing shows that both histories are of one ensemble.
+        let is_related = status.is_some_and(|own| match own.ensemble {
+            Some(_) => plan.recovery.is_origin_of(own.ensemble),
+            None => own.history_end.zxid == Zxid::ZERO,
+        });
+        if !is_related {
             lines.push(format!(
                 "Warning: the files of server {source} may be from another ensemble. If they are, \
                  stop that server, move its version-2 away, and run this command again."

@@ -104,9 +104,8 @@ pub(super) fn choose(
         let is_newer = (theirs.history_end > own.history_end || own.history_end.zxid == Zxid::ZERO)
             && ![Zxid::ZERO, own.history_end.zxid].contains(&theirs.history_end.zxid);
         // The files of a server that an earlier recovery has stopped are whole.
-        let are_both_stopped =
-            [this, other].iter().all(|survivor| survivor.awaited_recovery().is_some());
-        let is_comparable = theirs.integrity.has_usable_history() || are_both_stopped;
+        let is_comparable =
+            theirs.integrity.has_usable_history() || other.awaited_recovery().is_some();
         if is_newer && is_comparable && !this.disputes(other) {
             return Err(Refusal::Behind(other.id));
         }

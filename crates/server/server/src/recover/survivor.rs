@@ -74,6 +74,7 @@ impl Survivor {
             Err(reason) => return reason.to_string(),
         };
         let condition = match status.integrity {
+            _ if self.awaited_recovery().is_some() => "stopped by an earlier recovery",
             Integrity::Damaged { .. } => "damaged or replaced",
             _ if status.history_end.zxid == Zxid::ZERO => "empty",
             _ if status.digest_differs || status.has_failed_check => "digest mismatch",

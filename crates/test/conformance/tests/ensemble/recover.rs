@@ -66,6 +66,7 @@ fn one_survivor_outlasts_the_old_majority_and_grows_again() {
     let before = fs::read(&state).unwrap();
     recover(&ensemble, B, "--dry-run", 0, "May be lost: every write after 0x");
     recover(&ensemble, B, "--config", 1, "Pass --yes");
+    recover(&ensemble, B, "--json", 1, "May be lost: every write after 0x");
     assert_eq!(fs::read(&state).unwrap(), before);
     recover(&ensemble, B, "--yes", 0, "Removed: 2, 3.");
     // As after a crash before the last step.
@@ -250,4 +251,36 @@ fn members_that_files_of_unknown_origin_have_stopped_recover_from_the_newest() {
     recover(&ensemble, C, "--dry-run", 0, "may be from another ensemble");
     ensemble.stop(B).unwrap();
     recover(&ensemble, C, "--yes", 1, &format!("server {A} has a newer history"));
+}
+
+#[test]
+fn a_stale_server_does_not_win_over_one_that_foreign_files_have_stopped() {
+    let mut ensemble = start(&three());
+    ensemble.stop(C).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    write(&ensemble, A, "/newer");
+    for id in [A, B] {
+        ensemble.stop(id).unwrap();
+    }
+    fs::remove_file(version_2(&ensemble, B).join(storage::STATE_FILE)).unwrap();
+    recover(&ensemble, B, "--yes", 0, "Removed: 2, 3.");
+    fs::remove_file(version_2(&ensemble, B).join("oxkeeper.members")).unwrap();
+    for id in [B, A] {
+        ensemble.start(id).unwrap();
+    }
+    wait_for_line(&ensemble, A, SET_ASIDE);
+
+    // Without its state file, the directory is as Java leaves it.
+    let state = version_2(&ensemble, C).join(storage::STATE_FILE);
+    let hidden = ensemble.data_dir(C).join("state");
+    fs::rename(&state, &hidden).unwrap();
+    recover(&ensemble, C, "--dry-run", 0, "may be from another ensemble");
+    fs::rename(&hidden, &state).unwrap();
+
+    ensemble.stop(B).unwrap();
+    recover(&ensemble, C, "--yes", 1, &format!("server {A} has a newer history"));
+    ensemble.stop(A).unwrap();
+    recover(&ensemble, A, "--yes", 0, "Recovered.");
+    ensemble.start(A).unwrap();
+    assert_has(&mut ensemble, "/newer");
 }
