@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`next_frame`], [`Outbound`] | length-prefixed frames and the send buffer of a socket |
 //! | [`listen()`], [`port_owner()`] | listening sockets, and which process holds a port |
+//! | [`socket_owner()`] | the account that has opened a local connection |
 //! | [`resolve`], [`IpPreference`] | host name resolution that survives a DNS failure |
 //! | [`decrypt_tls`], [`flush_tls`] | TLS on non-blocking sockets (feature `tls`) |
 //! | [`ask_word`], [`Srvr`] | a blocking client for four-letter words, and the fields of `srvr` |
@@ -24,6 +25,7 @@ mod port_owner;
 mod ports;
 mod resolver;
 mod scope;
+mod socket_owner;
 mod srvr;
 #[cfg(feature = "tls")]
 mod tls;
@@ -40,6 +42,7 @@ pub use port_owner::port_owner;
 pub use ports::{Port, Ports};
 pub use resolver::{Resolved, refresh_host, resolve, resolve_uncached};
 pub use scope::lookup;
+pub use socket_owner::socket_owner;
 pub use srvr::{Srvr, names_oxkeeper};
 #[cfg(feature = "tls")]
 pub use tls::{

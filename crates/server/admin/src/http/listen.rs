@@ -205,7 +205,7 @@ async fn accept(listener: TcpListener, endpoint: Endpoint) {
 impl Endpoint {
     async fn open(self, socket: TcpStream, caller: SocketAddr, connection: Connection) {
         let own = socket.local_addr();
-        let origin = own.map_or(Origin::Remote, |own| Origin::of(caller.ip(), own.ip()));
+        let origin = own.map_or(Origin::Remote, |own| Origin::of(caller, own));
         // Without these options a stream is only slower, or an idle one outlives its client.
         let _ = socket.set_nodelay(true);
         let _ = rustix::net::sockopt::set_socket_keepalive(&socket, true);

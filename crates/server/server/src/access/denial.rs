@@ -20,6 +20,11 @@ pub enum Denial {
          it there without a proxy, or {SUPER_USER}"
     )]
     NotLocal,
+    #[error(
+        "users and roles are not for every account of this machine. On Linux, run it as root or as \
+         the server's user; or {SUPER_USER}"
+    )]
+    OtherAccount,
     #[error("this needs an administrator: {SUPER_USER}")]
     NotNamed,
     #[error(

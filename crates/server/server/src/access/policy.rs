@@ -140,12 +140,16 @@ impl Policy {
         }
         let root = self.root_acl(root.ok_or(Denial::Loading)?);
         let is_named = caller.own_ids().any(|id| root.names(&self.rules, id));
-        let is_local = caller.origin == Origin::Local && !self.requires_authentication();
-        if is_named && (is_local || self.trusts_open_root || interface == Interface::JavaCommand) {
+        let is_local = caller.origin.is_local() && !self.requires_authentication();
+        // Roles pass node ACLs, so they are not for an application that merely shares the machine.
+        let is_trusted = is_local
+            && (capability != Capability::Administer || caller.origin == Origin::ServerAccount);
+        if is_named && (is_trusted || self.trusts_open_root || interface == Interface::JavaCommand)
+        {
             return Ok(Grant::RootAcl);
         }
         let is_open = root.is_open || self.skips_acls;
-        if is_open && is_local {
+        if is_open && is_trusted {
             return Ok(Grant::OwnMachine);
         }
         if self.trusts_open_root
@@ -153,7 +157,9 @@ impl Policy {
         {
             return Ok(Grant::OpenRoot);
         }
-        if is_named {
+        if is_local && (is_named || is_open) {
+            Err(Denial::OtherAccount)
+        } else if is_named {
             Err(Denial::OnlyNamed)
         } else if is_open && !self.requires_authentication() {
             Err(Denial::NotLocal)
@@ -244,7 +250,7 @@ mod tests {
     use proto::Acl;
     use proto::Id;
 
-    use super::Origin::{Local, Proxy, Remote};
+    use super::Origin::{Local, Proxy, Remote, ServerAccount};
     use super::*;
 
     const OPEN: &[&str] = &["31 world anyone"];
@@ -328,6 +334,20 @@ mod tests {
         let mut enforcing = policy();
         enforcing.rules.enforced_schemes = vec!["digest".into()];
         assert_eq!(outcome(&enforcing, Local), Err(Denial::OnlyNamed));
+    }
+
+    #[test]
+    fn users_and_roles_are_not_for_other_accounts_of_the_own_machine() {
+        let ids = [id("digest eve:x")];
+        for (root, grant) in [(OPEN, Grant::OwnMachine), (&["31 digest eve:x"], Grant::RootAcl)] {
+            let outcome = |origin| {
+                let caller = Principal { ids: &ids, address: [127, 0, 0, 1].into(), origin };
+                let capability = Capability::Administer;
+                policy().authorize(caller, capability, Interface::Oxkeeper, Some(&acl(root)))
+            };
+            assert_eq!(outcome(Local), Err(Denial::OtherAccount));
+            assert_eq!(outcome(ServerAccount), Ok(grant));
+        }
     }
 
     #[test]

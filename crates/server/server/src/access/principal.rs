@@ -1,7 +1,7 @@
 //! What is known about a caller.
 
 use std::hash::BuildHasher;
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 use foldhash::fast::FixedState;
 use proto::Id;
@@ -42,7 +42,9 @@ pub fn super_id() -> Id {
 /// Where a connection comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Origin {
-    /// The server's own machine.
+    /// A process of root or of the server's own account, which can read the data directory.
+    ServerAccount,
+    /// Any other process on the server's own machine.
     Local,
     /// Another machine, or a proxy whose `X-Forwarded-For` is trusted.
     Remote,
@@ -51,14 +53,37 @@ pub enum Origin {
 }
 
 impl Origin {
-    /// `peer` and `own` are the two ends of a socket. A loopback peer alone is not enough: the
-    /// sidecar of a service mesh connects from 127.0.0.6 to the pod's address.
-    pub fn of(peer: IpAddr, own: IpAddr) -> Self {
-        let peer = peer.to_canonical();
-        let own = own.to_canonical();
-        let is_local = peer == own || (peer.is_loopback() && own.is_loopback());
-        if is_local { Origin::Local } else { Origin::Remote }
+    /// `peer` and `own` are the two ends of a socket.
+    pub fn of(peer: SocketAddr, own: SocketAddr) -> Self {
+        if !is_same_machine(peer.ip(), own.ip()) {
+            return Origin::Remote;
+        }
+        match net::socket_owner(peer, own) {
+            Some(uid) if uid == 0 || Some(uid) == own_uid() => Origin::ServerAccount,
+            _ => Origin::Local,
+        }
     }
+
+    pub(crate) fn is_local(self) -> bool {
+        matches!(self, Origin::ServerAccount | Origin::Local)
+    }
+}
+
+/// A loopback peer alone is not enough: the sidecar of a service mesh connects from 127.0.0.6 to the
+/// pod's address.
+fn is_same_machine(peer: IpAddr, own: IpAddr) -> bool {
+    let (peer, own) = (peer.to_canonical(), own.to_canonical());
+    peer == own || (peer.is_loopback() && own.is_loopback())
+}
+
+#[cfg(unix)]
+fn own_uid() -> Option<u32> {
+    Some(rustix::process::geteuid().as_raw())
+}
+
+#[cfg(not(unix))]
+fn own_uid() -> Option<u32> {
+    None
 }
 
 /// What slots and password attempts are counted by. Identities cost nothing to invent, and an IPv6
@@ -97,15 +122,19 @@ mod tests {
     #[test]
     fn the_own_machine_is_loopback_or_the_sockets_own_address() {
         for (peer, own, expected) in [
-            ("127.0.0.1", "127.0.1.1", Origin::Local),
-            ("::1", "::1", Origin::Local),
-            ("::ffff:127.0.0.1", "::ffff:127.0.0.2", Origin::Local),
-            ("192.0.2.1", "::ffff:192.0.2.1", Origin::Local),
-            ("192.0.2.2", "192.0.2.1", Origin::Remote),
-            ("192.0.2.2", "127.0.0.1", Origin::Remote),
-            ("127.0.0.6", "192.0.2.1", Origin::Remote),
+            ("127.0.0.1", "127.0.1.1", true),
+            ("::1", "::1", true),
+            ("::ffff:127.0.0.1", "::ffff:127.0.0.2", true),
+            ("192.0.2.1", "::ffff:192.0.2.1", true),
+            ("192.0.2.2", "192.0.2.1", false),
+            ("192.0.2.2", "127.0.0.1", false),
+            ("127.0.0.6", "192.0.2.1", false),
         ] {
-            assert_eq!(Origin::of(peer.parse().unwrap(), own.parse().unwrap()), expected, "{peer}");
+            assert_eq!(
+                is_same_machine(peer.parse().unwrap(), own.parse().unwrap()),
+                expected,
+                "{peer}"
+            );
         }
     }
 

@@ -119,7 +119,7 @@ impl Conn {
 
     pub(in crate::clients) fn principal(&self) -> Principal<'_> {
         let of_socket = || match self.socket.local_addr() {
-            Ok(own) => Origin::of(self.ip(), own.ip()),
+            Ok(own) => Origin::of(self.address, own),
             Err(_) => Origin::Remote,
         };
         let origin = self.identities.http_origin().unwrap_or_else(of_socket);
