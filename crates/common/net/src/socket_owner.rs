@@ -45,7 +45,9 @@ mod sock_diag {
     /// An `nlmsghdr` and an `inet_diag_req_v2` for one socket.
     pub(super) fn request(source: SocketAddr, destination: SocketAddr) -> Vec<u8> {
         let family = if source.ip().to_canonical().is_ipv4() { AF_INET } else { AF_INET6 };
-        let (sequence_and_port_id, states, interface, cookie) = ([0; 8], ANY, [0; 4], [ANY; 2]);
+        let (sequence_and_port_id, states, cookie) = ([0; 8], ANY, [ANY; 2]);
+        // A socket with a link-local address is bound to its interface.
+        let interface = if let SocketAddr::V6(v6) = source { v6.scope_id() } else { 0 };
         [
             &REQUEST_BYTES.to_ne_bytes()[..],
             &SOCK_DIAG_BY_FAMILY.to_ne_bytes(),
@@ -57,7 +59,7 @@ mod sock_diag {
             &destination.port().to_be_bytes(),
             &octets(source.ip()),
             &octets(destination.ip()),
-            &interface,
+            &interface.to_ne_bytes(),
             cookie.as_flattened(),
         ]
         .concat()

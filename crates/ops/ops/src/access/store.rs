@@ -121,7 +121,8 @@ pub(crate) fn explain(error: Error) -> Failure {
         ErrorCode::InvalidAcl => return lock_out(),
         ErrorCode::NoAuth => (
             "only an administrator may see or change users and roles; pass --auth for the super user \
-             or for a user with all capabilities. The server's log has the exact reason"
+             or for a user with all capabilities. Without either, run it on the server's machine as \
+             root or as the server's user. The server's log has the exact reason"
                 .to_owned(),
             FailureKind::NoPermission,
         ),

@@ -142,9 +142,11 @@ impl Access {
         self.server.authorize(self.principal(), capability, self.interface)
     }
 
-    /// Whether the caller has the capability on Oxkeeper's own routes too.
-    pub(crate) fn has_everywhere(&self, capability: Capability) -> bool {
-        Access { interface: Interface::Oxkeeper, ..self.clone() }.authorize(capability).is_ok()
+    /// Whether a restore by this caller may bring other users, roles and limits.
+    pub(crate) fn may_restore_administration(&self) -> bool {
+        let access = Access { interface: Interface::Oxkeeper, ..self.clone() };
+        access.authorize(Capability::Administer).is_ok()
+            || access.authorize(Capability::Restore) == Ok(Grant::Role)
     }
 
     fn principal(&self) -> Principal<'_> {

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use axum::body::{Body, HttpBody};
 use axum::http::StatusCode;
 use axum::response::Response;
-use rbac::Capability;
 use server::control::{AdminCounter, RestoreError};
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
@@ -45,7 +44,7 @@ pub(super) async fn run(admin: Arc<Admin>, access: &Access, name: &str, body: Bo
     }
     let (to, chunks) = mpsc::channel(UPLOAD_CHUNKS);
     let restorer = admin.clone();
-    let is_administrator = access.has_everywhere(Capability::Restore);
+    let is_administrator = access.may_restore_administration();
     let upload = Box::new(Upload::new(chunks));
     let work = spawn_blocking(move || restorer.server.restore(upload, is_administrator));
     feed(body, to).await;

@@ -73,11 +73,13 @@ impl Survivor {
             Ok(status) => status,
             Err(reason) => return reason.to_string(),
         };
+        let has_mismatch = status.digest_differs || status.has_failed_check;
+        let is_whole = status.history_end.zxid > Zxid::ZERO && !has_mismatch;
         let condition = match status.integrity {
-            _ if self.awaited_recovery().is_some() => "stopped by an earlier recovery",
+            _ if is_whole && self.awaited_recovery().is_some() => "stopped by an earlier recovery",
             Integrity::Damaged { .. } => "damaged or replaced",
             _ if status.history_end.zxid == Zxid::ZERO => "empty",
-            _ if status.digest_differs || status.has_failed_check => "digest mismatch",
+            _ if has_mismatch => "digest mismatch",
             Integrity::Intact => "intact",
             _ => "copied or restored",
         };
