@@ -20,6 +20,8 @@ pub struct Extensions {
     pub keep_clients: bool,
     /// How long another Oxkeeper server may be silent before it counts as failed; 0 for off.
     pub heartbeat_timeout_ms: i64,
+    /// Whether a member that makes no progress gives way.
+    pub stall_detection: bool,
     /// Whether a member with an empty data directory votes, as in Java.
     pub empty_server_votes: bool,
     /// Whether a new ensemble waits for every voter before its first election.
@@ -37,6 +39,7 @@ impl Extensions {
             clickhouse: settings.own_bool("oxkeeper.clickhouse", false),
             keep_clients: settings.own_protection("oxkeeper.keepClients", true),
             heartbeat_timeout_ms: heartbeat_timeout_ms.unwrap_or(HEARTBEAT_TIMEOUT_MS).max(0),
+            stall_detection: settings.own_bool("oxkeeper.stallDetection", true),
             empty_server_votes: settings.own_bool("oxkeeper.emptyServerVotes", false),
             bootstrap_needs_all_voters: settings
                 .own_bool("oxkeeper.bootstrapNeedsAllVoters", false),

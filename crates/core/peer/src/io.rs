@@ -270,6 +270,8 @@ pub enum Output {
 pub enum StorageCommand {
     /// Write the `acceptedEpoch` file.
     AcceptedEpoch(Epoch),
+    /// See [`zab::disk::DiskCommand::Trial`].
+    Trial,
     /// Write the `currentEpoch` file.
     CurrentEpoch(Epoch),
     /// Persist the ensemble id.
@@ -306,6 +308,7 @@ impl StorageCommand {
             StorageCommand::Truncate { reload, .. } => reload,
             StorageCommand::Install { .. } => true,
             StorageCommand::AcceptedEpoch(_)
+            | StorageCommand::Trial
             | StorageCommand::CurrentEpoch(_)
             | StorageCommand::EnsembleId(_)
             | StorageCommand::ConfirmCopy(_)
@@ -412,8 +415,8 @@ pub enum Notice {
         /// The leader.
         leader: ServerId,
     },
-    /// An event about damaged, empty or diverged servers.
-    Repair(member::Notice),
+    /// An event about damaged, empty, diverged or sick servers.
+    Member(member::Notice),
     /// The oracle of two voters lets this leader decide without the other, or that is over.
     DecidesAlone(bool),
     /// The leader sent a transaction that cannot be read; the connection is given up.

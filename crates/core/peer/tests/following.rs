@@ -142,6 +142,7 @@ impl Follower {
                         StorageCommand::AcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
                         StorageCommand::CurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
                         StorageCommand::EnsembleId(id) => Durable::EnsembleId(id),
+                        StorageCommand::Trial => Durable::Trial,
                         StorageCommand::ConfirmCopy(by) => Durable::CopyConfirmed(by),
                         StorageCommand::BeginRepair(why) => Durable::RepairBegun(why),
                         StorageCommand::Install { zxid, upto, .. } => {

@@ -13,6 +13,9 @@ use membership::View;
 pub enum DiskCommand {
     /// Write the `acceptedEpoch` file: the promise not to follow an older leader.
     PersistAcceptedEpoch(Epoch),
+    /// Write again what [`DiskCommand::PersistAcceptedEpoch`] writes, unchanged, to see how long that
+    /// takes. Ordered with the epoch writes.
+    Trial,
     /// Write the `currentEpoch` file: this server has the epoch's full history, so it is intact.
     PersistCurrentEpoch(Epoch),
     /// Persist the ensemble id of the history. Ordered with the epoch writes.
@@ -57,6 +60,8 @@ pub struct SnapshotOrigin {
 pub enum Durable {
     /// [`DiskCommand::PersistAcceptedEpoch`].
     AcceptedEpoch(Epoch),
+    /// [`DiskCommand::Trial`].
+    Trial,
     /// [`DiskCommand::PersistCurrentEpoch`].
     CurrentEpoch(Epoch),
     /// [`DiskCommand::PersistEnsembleId`].

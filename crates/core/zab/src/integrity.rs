@@ -167,7 +167,10 @@ impl Recovered {
                 self.copy_of = None
             }
             Durable::RepairBegun(reason) => self.begin_repair(reason),
-            Durable::Log { .. } | Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
+            Durable::Log { .. }
+            | Durable::Truncated { .. }
+            | Durable::Snapshot { .. }
+            | Durable::Trial => {}
         }
     }
 

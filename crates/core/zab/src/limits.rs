@@ -16,6 +16,8 @@ pub struct Limits {
     /// How long a peer that sends heartbeats may be silent (`oxkeeper.heartbeatTimeoutMs`), ms;
     /// 0 turns them off.
     pub heartbeat_timeout_ms: i64,
+    /// `oxkeeper.stallDetection`; see [`Limits::detects_stalls`].
+    pub stall_detection: bool,
     /// The counter of an epoch starts after this (`zookeeper.testingonly.initialZxid`).
     pub initial_counter: u32,
     /// The last counter assigned; after it a new epoch is needed.
@@ -45,6 +47,11 @@ impl Limits {
         self.sync_ticks.saturating_mul(self.tick_ms)
     }
 
+    /// Whether a server that makes no progress gives way. Its times derive from the heartbeat timeout.
+    pub fn detects_stalls(&self) -> bool {
+        self.stall_detection && self.heartbeat_timeout_ms > 0
+    }
+
     /// How many observers may be synchronized at once, by snapshot or by DIFF.
     pub fn syncs_max(&self, by_snapshot: bool) -> usize {
         if by_snapshot { self.snap_syncs_max } else { self.diff_syncs_max }
@@ -59,6 +66,7 @@ impl Default for Limits {
             sync_ticks: 5,
             epoch_wait_max_ms: None,
             heartbeat_timeout_ms: 0,
+            stall_detection: true,
             initial_counter: 0,
             // 0xffffffff forces an election in Java; it is never assigned here either.
             counter_max: u32::MAX - 1,

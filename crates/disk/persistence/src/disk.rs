@@ -200,6 +200,10 @@ impl Disk {
             StorageCommand::AcceptedEpoch(epoch) => {
                 (self.persist(Durable::AcceptedEpoch(epoch))?, None)
             }
+            StorageCommand::Trial => {
+                self.state.rewrite_promise().map_err(classify_error)?;
+                (Durable::Trial, None)
+            }
             StorageCommand::CurrentEpoch(epoch) => {
                 (self.persist(Durable::CurrentEpoch(epoch))?, None)
             }

@@ -270,10 +270,23 @@ impl StateStore {
     pub(crate) fn write(&mut self, state: State) -> Result<()> {
         // After a failure either slot may hold anything.
         if !self.is_written(state) || self.is_failing {
-            self.is_failing = true;
-            self.file.write(&state)?;
-            (self.written, self.is_failing) = (Some(state), false);
+            self.write_file(state)?;
         }
+        Ok(())
+    }
+
+    /// Writes the state file and `acceptedEpoch` again, unchanged.
+    pub(crate) fn rewrite_promise(&mut self) -> Result<()> {
+        if let Some(state) = self.written {
+            self.write_file(state)?;
+        }
+        self.epoch_files.accepted.map_or(Ok(()), |epoch| self.epochs.set_accepted(epoch))
+    }
+
+    fn write_file(&mut self, state: State) -> Result<()> {
+        self.is_failing = true;
+        self.file.write(&state)?;
+        (self.written, self.is_failing) = (Some(state), false);
         Ok(())
     }
 

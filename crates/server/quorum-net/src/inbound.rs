@@ -1,11 +1,13 @@
 //! Buffers incoming bytes and decodes quorum packets.
 
 use std::io::{self, ErrorKind, Read};
+use std::time::Instant;
 
 use proto::jute::Limits;
 use zab::wire::{AuthIdCache, Decoded, Error, QuorumPacket};
 
 use super::read_buffer::{BUFFER_BYTES, ReadBuffer};
+use super::transfer::REPORT_EVERY;
 
 /// The average packet size that [`Inbound::packets_guess`] assumes.
 const USUAL_PACKET_BYTES: usize = 512;
@@ -25,12 +27,15 @@ pub(super) struct Inbound<R> {
     /// The size limit of a message; the buffer never exceeds twice that.
     max_bytes: usize,
     known: AuthIdCache,
+    /// When an incomplete packet was last reported.
+    reported: Instant,
 }
 
 impl<R: Read> Inbound<R> {
     pub(super) fn new(stream: R, max_bytes: usize) -> Self {
         let known = AuthIdCache::default();
-        Inbound { stream, bytes: ReadBuffer::default(), start: 0, end: 0, max_bytes, known }
+        let (bytes, reported) = (ReadBuffer::default(), Instant::now());
+        Inbound { stream, bytes, start: 0, end: 0, max_bytes, known, reported }
     }
 
     pub(super) fn stream(&self) -> &R {
@@ -58,6 +63,16 @@ impl<R: Read> Inbound<R> {
     /// An estimate of the number of buffered packets.
     pub(super) fn packets_guess(&self) -> usize {
         self.received().len().min(BUFFER_BYTES).div_ceil(USUAL_PACKET_BYTES)
+    }
+
+    /// Whether to report a read that has completed no packet. On a slow link a large packet holds up
+    /// the heartbeats behind it, so its parts must count as signs of life.
+    pub(super) fn is_progress_due(&mut self) -> bool {
+        let is_due = !self.received().is_empty() && self.reported.elapsed() >= REPORT_EVERY;
+        if is_due {
+            self.reported = Instant::now();
+        }
+        is_due
     }
 
     /// Discards the first `count` buffered bytes.

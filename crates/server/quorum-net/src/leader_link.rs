@@ -47,7 +47,7 @@ pub enum LeaderEvent {
     Connected(HostPort),
     /// The packets of one read, ending early after a SNAP.
     Packets(Vec<FromLeader>),
-    /// Part of a snapshot has arrived, or reading is waiting for the disk.
+    /// Part of a snapshot or of a large packet has arrived, or reading is waiting for the disk.
     Progress,
     /// The snapshot is complete and stored. It has this digest.
     SnapshotReceived(i64),
@@ -387,6 +387,8 @@ fn deliver(
     backpressure.take_if(|_| packets.contains(&FromLeader::UpToDate));
     if !packets.is_empty() {
         context.emit(LeaderEvent::Packets(packets));
+    } else if inbound.is_progress_due() {
+        context.emit(LeaderEvent::Progress);
     }
     result.map_err(|error| format!("invalid packet from the leader: {error}"))
 }

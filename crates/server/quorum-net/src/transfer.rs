@@ -4,7 +4,7 @@ use std::io::{self, Read, Write};
 use std::time::{Duration, Instant};
 
 /// The minimum interval between progress reports.
-const REPORT_EVERY: Duration = Duration::from_millis(100);
+pub(super) const REPORT_EVERY: Duration = Duration::from_millis(100);
 /// How many bytes may pass between two reads of the clock.
 const CLOCK_CHECK_BYTES: usize = 16 << 10;
 

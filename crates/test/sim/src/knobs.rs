@@ -74,6 +74,10 @@ pub struct Knobs {
     pub resets: bool,
     /// See [`Knobs::crashes`].
     pub wipes: bool,
+    /// Whether servers get slow or hung disks, starved processes and bad links.
+    pub gray: bool,
+    /// `oxkeeper.stallDetection`.
+    pub stall_detection: bool,
     /// Whether files are damaged, and disks rolled back or swapped.
     pub damage: bool,
     /// Whether a tree changes without a transaction.
@@ -157,6 +161,8 @@ impl Knobs {
             pauses: rng.chance(400),
             resets: rng.chance(600),
             wipes: rng.chance(80),
+            gray: false,
+            stall_detection: true,
             damage: false,
             divergence: false,
             autocreate: false,
@@ -219,6 +225,8 @@ impl Knobs {
             pauses: false,
             resets: false,
             wipes: false,
+            gray: false,
+            stall_detection: true,
             damage: false,
             divergence: false,
             autocreate: false,

@@ -9,6 +9,7 @@ use zab::member::Member;
 
 use crate::Knobs;
 use crate::drive::Drive;
+use crate::world::Gray;
 
 /// A machine with a disk and clocks, and perhaps a server that runs on it.
 pub(crate) struct Machine {
@@ -21,6 +22,7 @@ pub(crate) struct Machine {
     pub(crate) role: u64,
     /// The machine is paused until then.
     pub(crate) paused_until_ms: i64,
+    pub(crate) gray: Option<Gray>,
     /// The offsets of its clocks from world time. The monotonic one changes when it boots.
     pub(crate) monotonic_ahead_ms: i64,
     pub(crate) wall_ahead_ms: i64,
@@ -33,6 +35,8 @@ pub(crate) struct Server {
     pub(crate) watches: Watches,
     /// Whether clients are accepted.
     pub(crate) is_serving: bool,
+    /// Whether it refuses clients all the same, because it is starved.
+    pub(crate) is_shedding: bool,
     /// When it last began to serve, on the clock of the world.
     pub(crate) serves_since_ms: i64,
     /// When each session last tried to reconnect here, on the clock of the world.
@@ -91,6 +95,7 @@ impl Machine {
             incarnation: 0,
             role: 0,
             paused_until_ms: 0,
+            gray: None,
             monotonic_ahead_ms: 0,
             wall_ahead_ms: 0,
         }
@@ -117,7 +122,7 @@ impl Machine {
     }
 
     pub(crate) fn is_serving(&self) -> bool {
-        self.server.as_ref().is_some_and(|server| server.is_serving)
+        self.server.as_ref().is_some_and(|server| server.is_serving && !server.is_shedding)
     }
 
     /// Whether its tree has changed without a transaction, or was copied from one that has.

@@ -124,6 +124,16 @@ schedules! {
     expiry_closed_in_reconnect
     expiry_slow_election
     expiry_slow_reconnect
+    gray_blocked_port
+    gray_detection_off
+    gray_hung_leader
+    gray_needed_last_choice
+    gray_new_leader
+    gray_no_false_alarm
+    gray_slow_epochs
+    gray_small_mtu
+    gray_starved
+    gray_unheard_follower
     heartbeat_deaf_leader
     heartbeat_silent_leader
     heartbeat_slow_disks

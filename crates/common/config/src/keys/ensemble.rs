@@ -427,6 +427,13 @@ pub(super) static KEYS: &[KeySpec] = &[
     )
     .older("oxkeeper.heartbeatTimeoutMs"),
     prop!(
+        "oxkeeper.stallDetection",
+        ("true", "-"),
+        BoolTrue,
+        MEMBER,
+        "A member that makes no progress or is starved gives way; with false only heartbeats, initLimit and syncLimit apply"
+    ),
+    prop!(
         "oxkeeper.keepClients",
         ("true", "-"),
         BoolTrue,

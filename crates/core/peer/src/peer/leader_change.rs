@@ -36,8 +36,14 @@ impl Peer {
         self.ensemble.as_ref()?.kept.paused_epoch()
     }
 
-    /// Takes the next step of a transfer or a pause, if there is one.
+    /// Takes the next step of a removal, a transfer or a pause, if there is one.
     pub(super) fn advance_leader_change(&mut self, tree: &DataTree) {
+        if self.member().is_some_and(member::Member::awaits_closed_clients)
+            && self.sessions.connections().next().is_none()
+        {
+            self.feed(member::Input::ClientsClosed);
+            self.drain_member_outputs(tree);
+        }
         if !self.ensemble.as_deref().is_some_and(Ensemble::holds_clients) {
             return;
         }

@@ -162,7 +162,12 @@ impl Peer {
             Out::Leader(output) => self.on_leader_output(output, tree),
             Out::Learner(output) => self.on_learner_output(output, tree),
             Out::Drain => self.end_role(),
-            Out::Notice(notice) => self.emit(Output::Notice(Notice::Repair(notice))),
+            Out::Notice(notice) => {
+                if notice == member::Notice::Removed {
+                    self.emit(Output::RefuseNewClients);
+                }
+                self.emit(Output::Notice(Notice::Member(notice)));
+            }
         }
     }
 
@@ -295,6 +300,7 @@ impl Peer {
         let command = match command {
             DiskCommand::Append(txn) => return self.append(txn),
             DiskCommand::PersistAcceptedEpoch(epoch) => StorageCommand::AcceptedEpoch(epoch),
+            DiskCommand::Trial => StorageCommand::Trial,
             DiskCommand::PersistCurrentEpoch(epoch) => StorageCommand::CurrentEpoch(epoch),
             DiskCommand::PersistEnsembleId(id) => StorageCommand::EnsembleId(id),
             DiskCommand::BeginRepair(reason) => StorageCommand::BeginRepair(reason),

@@ -1,5 +1,7 @@
 //! The settings, inputs and outputs of an election.
 
+use std::collections::BTreeSet;
+
 use proto::ServerId;
 
 use super::{HistoryEnd, Vote};
@@ -61,6 +63,8 @@ pub enum Input {
     /// This server has led, and stopped hearing from its followers: the next search begins
     /// isolated.
     LostContact,
+    /// The servers that rank below all others, because they have made no progress lately.
+    LastChoices(BTreeSet<ServerId>),
     /// The role that was decided on has ended. Votes are kept until the next start.
     Stop,
     /// A reconfiguration or a transfer designated the leader, so no election is held.

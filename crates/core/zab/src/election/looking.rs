@@ -20,7 +20,7 @@ pub(super) struct Looking {
     floor: Option<HistoryEnd>,
     /// This server's present vote.
     pub(super) proposal: Vote,
-    /// Candidates that could not be followed lately, fixed for this search.
+    /// Candidates that could not be followed lately. They rank below all others.
     excluded: BTreeSet<ServerId>,
     /// The servers notified of the current round, see [`Looking::may_send_round_to`].
     sent_round: BTreeSet<ServerId>,
@@ -90,6 +90,24 @@ impl Looking {
             self.floor = Some(self.own.history_end);
             self.begin_round(self.own.round);
         }
+    }
+
+    /// Makes a server that ranks itself last vote for no history below its own. A quorum that needs
+    /// this vote could not establish such a leader.
+    pub(super) fn keep_own_history(&mut self) {
+        self.floor = Some(self.own.history_end);
+    }
+
+    /// Changes the excluded candidates within the round, unless that would reorder a vote of it.
+    pub(super) fn try_exclude(&mut self, excluded: BTreeSet<ServerId>) -> bool {
+        let has_vote = |server: &ServerId| {
+            *server == self.me || self.received.values().any(|it| it.vote.leader == *server)
+        };
+        let keeps_order = !self.excluded.symmetric_difference(&excluded).any(has_vote);
+        if keeps_order {
+            self.excluded = excluded;
+        }
+        keeps_order
     }
 
     /// Whether to send the current round to an observer or a server in an older round. A server

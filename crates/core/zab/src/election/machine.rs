@@ -30,6 +30,10 @@ pub struct Election {
     round: i64,
     candidates: Candidates,
     connectivity: Connectivity,
+    /// See [`Input::LastChoices`].
+    last_choices: BTreeSet<ServerId>,
+    /// The last choices without which the present search finds no leader.
+    needed: BTreeSet<ServerId>,
     /// When this server calls itself isolated, unless it has heard from a quorum.
     isolated_at_ms: Option<i64>,
     /// See [`Input::Support`].
@@ -79,6 +83,8 @@ impl Election {
             round: 0,
             candidates: Candidates::default(),
             connectivity: Connectivity::default(),
+            last_choices: BTreeSet::new(),
+            needed: BTreeSet::new(),
             isolated_at_ms: None,
             supported: None,
             seen: BTreeSet::new(),
@@ -103,9 +109,11 @@ impl Election {
             }
             Input::Stop => {
                 self.connectivity.role_ended();
+                self.needed.clear();
                 self.phase = Phase::Idle(self.buffered(now_ms));
             }
             Input::LostContact => _ = self.connectivity.set_isolated(self.me, true),
+            Input::LastChoices(servers) => self.set_last_choices(now_ms, servers),
             Input::AttemptFailed { leader } => self.candidates.failed(now_ms, leader, 1),
             Input::AttemptTimedOut { leader } => {
                 self.candidates.failed(now_ms, leader, self.settings.failed_attempts_max);
@@ -236,6 +244,8 @@ impl Election {
         let mut looking = Looking::new(self.me, history_end, &self.quorums, self.round, excluded);
         if let Some(candidate) = self.supported {
             looking.support(candidate);
+        } else if self.last_choices.contains(&self.me) {
+            looking.keep_own_history();
         }
         looking.interval_ms = self.settings.notification_interval_min_ms;
         looking.notify_at_ms = now_ms + looking.interval_ms;
@@ -270,7 +280,21 @@ impl Election {
         let Settings { failed_attempts_max, excluded_ms, .. } = self.settings;
         let mut excluded = self.candidates.excluded(now_ms, failed_attempts_max, excluded_ms);
         excluded.extend(self.connectivity.isolated());
+        excluded.extend(self.last_choices.difference(&self.needed));
         excluded
+    }
+
+    fn set_last_choices(&mut self, now_ms: i64, servers: BTreeSet<ServerId>) {
+        if servers == self.last_choices {
+            return;
+        }
+        self.last_choices = servers;
+        let excluded = self.excluded(now_ms);
+        if let Phase::Looking(looking, _) = &mut self.phase
+            && !looking.try_exclude(excluded)
+        {
+            self.restart(now_ms);
+        }
     }
 
     /// Readmits the excluded candidates that others vote for. Excluding a candidate helps only if
@@ -280,6 +304,7 @@ impl Election {
         if looking.interval_ms > self.settings.notification_interval_min_ms {
             for candidate in looking.disputed(&self.quorums) {
                 self.candidates.readmit(candidate);
+                self.needed.insert(candidate);
                 self.connectivity.set_isolated(candidate, false);
             }
         }
@@ -440,7 +465,9 @@ impl Election {
             now_ms + wait_ms
         });
         let away = |server: &ServerId| {
-            self.down.contains(server) || self.connectivity.isolated().contains(server)
+            self.down.contains(server)
+                || self.connectivity.isolated().contains(server)
+                || self.last_choices.contains(server)
         };
         if now_ms >= final_at_ms || looking.is_unanimous(&self.quorums, away) {
             let vote = looking.proposal;

@@ -1,5 +1,7 @@
 //! Discovery: learners identify themselves, and a new epoch is chosen and accepted.
 
+use std::collections::BTreeSet;
+
 use proto::{ServerId, Zxid};
 
 use super::Closed;
@@ -177,7 +179,7 @@ impl Leader {
         if let (Some(current), Some(server)) = (current, voter) {
             let history_end = HistoryEnd { peer_epoch: current.0.into(), zxid: last };
             if history_end > self.own.history_end() {
-                if !self.isolated.contains(&server) {
+                if !self.isolated.contains(&server) && !self.last_choices.contains(&server) {
                     return self.end(Ended::FollowerIsAhead(server));
                 }
                 // A quorum without this learner proves that truncating its log loses nothing
@@ -192,6 +194,10 @@ impl Leader {
     /// leadership.
     pub(crate) fn set_isolated(&mut self, voters: impl IntoIterator<Item = ServerId>) {
         self.isolated = voters.into_iter().collect();
+    }
+
+    pub(crate) fn set_last_choices(&mut self, voters: BTreeSet<ServerId>) {
+        self.last_choices = voters;
     }
 
     pub(super) fn try_agree(&mut self, now_ms: i64, history: &dyn History) {

@@ -21,7 +21,8 @@ pub enum Input {
     Disconnected(LearnerId),
     /// The packets of one read from a learner, in order.
     Packets(LearnerId, Vec<FromLearner>),
-    /// Part of a snapshot or of old transactions was sent to a learner.
+    /// Part of a snapshot or of old transactions was sent to a learner, or part of a large packet has
+    /// come from it.
     TransferProgress(LearnerId),
     /// All of an [`Item::Entries`] was sent to a learner.
     EntriesSent(LearnerId),
@@ -222,7 +223,10 @@ pub enum Ended {
     /// The quorum is lost: followers disconnected or timed out.
     #[error("Not sufficient followers synced: too many have disconnected or timed out")]
     LostQuorum,
-    /// The disk here has not written a proposal within syncLimit that others have.
+    /// A quorum is kept waiting by this leader, or does not hear it.
+    #[error("a quorum of voters reports that it makes no progress")]
+    Rejected,
+    /// The disk here has not written a proposal within syncLimit, and the others can do without it.
     #[error("its disk is full or slow, and has not written {proposal} within syncLimit")]
     SlowDisk {
         /// The oldest proposal that is not written.

@@ -48,6 +48,9 @@ pub struct Leader {
     /// Voters that cannot lead because they reach no quorum. A later history of theirs is
     /// truncated.
     pub(super) isolated: BTreeSet<ServerId>,
+    /// Voters that have given way. They are treated as the isolated ones, and are the last choice
+    /// for a transfer.
+    pub(super) last_choices: BTreeSet<ServerId>,
     /// This server's ensemble id; once the epoch is promised, the id announced to learners.
     pub(super) ensemble: Option<EnsembleId>,
     /// The id for an ensemble that has none yet.
@@ -162,6 +165,7 @@ impl Leader {
             peers: BTreeMap::new(),
             looking_voters: BTreeMap::new(),
             isolated: BTreeSet::new(),
+            last_choices: BTreeSet::new(),
             ensemble: None,
             new_ensemble_id: 0,
             doubts: Doubts::default(),
@@ -367,7 +371,10 @@ impl Leader {
             Durable::Log { upto } => self.own_log_durable(now_ms, upto),
             // A leader neither truncates its log nor gets a snapshot.
             Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
-            Durable::EnsembleId(_) | Durable::RepairBegun(_) | Durable::CopyConfirmed(_) => {}
+            Durable::EnsembleId(_)
+            | Durable::RepairBegun(_)
+            | Durable::CopyConfirmed(_)
+            | Durable::Trial => {}
         }
     }
 

@@ -51,7 +51,9 @@ impl Leader {
         }
         let listens = |peer: &Peer| peer.stage == Stage::Serving && peer.detector.is_some();
         for learner in self.learners(listens) {
-            self.send_packet(learner, FromLeader::Heartbeat);
+            let is_unheard = self.limits.detects_stalls() && self.peers[&learner].is_silent();
+            let heartbeat = if is_unheard { FromLeader::Unheard } else { FromLeader::Heartbeat };
+            self.send_packet(learner, heartbeat);
         }
     }
 
@@ -64,6 +66,9 @@ impl Leader {
     pub(super) fn transferred(&mut self, now_ms: i64, learner: LearnerId) {
         if let Some(peer) = self.peers.get_mut(&learner) {
             peer.last_heard_ms = now_ms;
+            if let Some(detector) = &mut peer.detector {
+                detector.heard();
+            }
             self.deadline_ms = self.deadline_ms.max(now_ms + self.limits.init_ms());
         }
     }
@@ -92,11 +97,15 @@ impl Leader {
         now_ms - peer.last_heard_ms <= timeout_ms && !peer.is_silent()
     }
 
-    /// A committed proposal that the local disk has not written within syncLimit. The ensemble is
-    /// better off with another leader then.
+    /// A proposal that the local disk has not written within syncLimit, if it is committed or the
+    /// followers are a quorum by themselves. The ensemble is better off with another leader then.
     fn overdue_on_own_disk(&self, now_ms: i64) -> Option<Zxid> {
         let overdue = self.own_unacked.overdue(now_ms, self.limits.sync_ms());
-        overdue.filter(|proposal| *proposal <= self.committed)
+        let follows = |server| self.peers.values().any(|peer| peer.counted_as() == Some(server));
+        overdue.filter(|proposal| {
+            *proposal <= self.committed
+                || (self.limits.detects_stalls() && self.quorums.is_quorum(follows))
+        })
     }
 
     fn close_slow_learners(&mut self, now_ms: i64) {

@@ -28,8 +28,8 @@ pub enum Input {
     LeaderIsDown(bool),
     /// A packet from the leader.
     Packet(FromLeader),
-    /// Part of a snapshot arrived, or reading is blocked on the local disk: the leader has not
-    /// timed out.
+    /// Part of a snapshot or of a large packet arrived, or reading is blocked on the local disk: the
+    /// leader has not timed out.
     TransferProgress,
     /// The whole snapshot came and its signature was right; the old history is still in effect.
     SnapshotReceived {
@@ -146,6 +146,17 @@ pub enum Ended {
          network, or raise that setting for slow links"
     )]
     HeartbeatTimeout,
+    /// The leader's heartbeats arrive, but nothing passes the other way.
+    #[error(
+        "nothing from this server reaches the leader; check the network towards it, also its MTU"
+    )]
+    Unheard,
+    /// A quorum is kept waiting by the leader.
+    #[error(
+        "a quorum of voters waits for the leader, which makes no progress; check its disk, its \
+         quorum port and the MTU of its links"
+    )]
+    LeaderStalled,
     /// The leader reports that it reaches no quorum.
     #[error("the leader does not reach a quorum")]
     LeaderIsolated,

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use proto::{ServerId, Zxid, planted};
 
 use super::join::Join;
+use super::progress::Wait;
 use super::transfer::TransferStep;
 use super::{Ended, Input, Kind, Output};
 use crate::disk::{DiskCommand, Durable};
@@ -40,7 +41,7 @@ pub struct Learner {
     accepted: Epoch,
     pub(super) current: Epoch,
     /// Set while this server may have forgotten a promise: the highest one that it can have given.
-    promise_floor: Option<Epoch>,
+    pub(super) promise_floor: Option<Epoch>,
     /// The extension sent with FOLLOWERINFO or OBSERVERINFO.
     pub(super) extension: Option<Extension>,
     pub(super) join: Join,
@@ -88,6 +89,7 @@ pub struct Learner {
     /// The configuration from NEWLEADER, until the leader is established.
     pub(super) leaders_config: Option<Configuration>,
     pub(super) transfer: TransferStep,
+    pub(super) wait: Wait,
     pub(super) outputs: VecDeque<Output>,
 }
 
@@ -121,6 +123,8 @@ pub(super) enum Phase {
 struct Heartbeats {
     timer: HeartbeatTimer,
     leader: FailureDetector,
+    /// For how long the leader has been saying that it does not hear this server.
+    unheard_ms: Option<i64>,
 }
 
 impl Learner {
@@ -173,6 +177,7 @@ impl Learner {
             proposed_config: None,
             leaders_config: None,
             transfer: TransferStep::Unsupported,
+            wait: Wait::default(),
             outputs: VecDeque::new(),
         }
     }
@@ -216,6 +221,7 @@ impl Learner {
             Input::Connected => {
                 self.last_heard_ms = now_ms;
                 self.down_since_ms = None;
+                self.wait.progressed();
                 self.send_learner_info();
             }
             Input::Disconnected => self.end(Ended::Disconnected),
@@ -225,10 +231,12 @@ impl Learner {
             Input::LeaderIsDown(_) => self.down_since_ms = None,
             // A heartbeat shows that the leader runs, not that it makes progress: it does not reset
             // syncLimit.
-            Input::Packet(FromLeader::Heartbeat) => self.packet_arrived(now_ms),
+            Input::Packet(FromLeader::Heartbeat) => self.heartbeat_arrived(now_ms, true),
+            Input::Packet(FromLeader::Unheard) => self.heartbeat_arrived(now_ms, false),
             Input::Packet(packet) => {
                 self.last_heard_ms = now_ms;
                 self.packet_arrived(now_ms);
+                self.note_progress(now_ms, &packet);
                 if let Err(misbehaved) = self.receive(packet) {
                     self.end(Ended::Misbehaved(misbehaved));
                 } else if self.kind == Kind::Observer
@@ -237,7 +245,11 @@ impl Learner {
                     self.end(Ended::SlowDisk { zxid });
                 }
             }
-            Input::TransferProgress => self.last_heard_ms = now_ms,
+            Input::TransferProgress => {
+                self.last_heard_ms = now_ms;
+                self.packet_arrived(now_ms);
+                self.wait.progressed();
+            }
             Input::SnapshotReceived { digest } => {
                 self.last_heard_ms = now_ms;
                 self.snapshot_received(digest);
@@ -323,16 +335,29 @@ impl Learner {
         }
     }
 
+    fn heartbeat_arrived(&mut self, now_ms: i64, is_heard: bool) {
+        self.packet_arrived(now_ms);
+        let Some(Heartbeats { unheard_ms, .. }) = &mut self.heartbeats else { return };
+        if is_heard {
+            *unheard_ms = None;
+        } else if self.limits.detects_stalls() {
+            unheard_ms.get_or_insert(0);
+        }
+    }
+
     fn heartbeat(&mut self, now_ms: i64) {
         let serves = self.serves();
-        let Some(Heartbeats { timer, leader }) = &mut self.heartbeats else { return };
+        let Some(Heartbeats { timer, leader, unheard_ms }) = &mut self.heartbeats else { return };
         let Some(interval_ms) = timer.expire(now_ms) else { return };
         // Before UPTODATE the leader's heartbeats may wait behind a transfer.
         if serves {
             leader.interval_ended(interval_ms);
         }
+        *unheard_ms = unheard_ms.map(|ms| ms + interval_ms);
         if leader.is_silent() {
             self.end(Ended::HeartbeatTimeout)
+        } else if *unheard_ms > Some(leader.timeout_ms()) {
+            self.end(Ended::Unheard)
         } else {
             self.send_packet(FromLearner::Heartbeat)
         }
@@ -430,7 +455,7 @@ impl Learner {
         let timeout_ms = own.heartbeat_timeout_ms;
         self.heartbeats = HeartbeatTimer::start(self.last_heard_ms, timeout_ms)
             .zip(FailureDetector::negotiate(timeout_ms, leader.heartbeat_timeout_ms))
-            .map(|(timer, leader)| Heartbeats { timer, leader });
+            .map(|(timer, leader)| Heartbeats { timer, leader, unheard_ms: None });
         Ok(())
     }
 
@@ -499,6 +524,7 @@ impl Learner {
                 self.durable = upto;
                 self.history_advanced();
             }
+            Durable::Trial => self.wait.disk_trial_passed(),
             Durable::EnsembleId(_) | Durable::RepairBegun(_) | Durable::CopyConfirmed(_) => {}
         }
     }

@@ -17,6 +17,7 @@ mod join;
 mod machine;
 mod packets;
 mod planted;
+mod progress;
 mod transfer;
 
 pub use io::{Ended, Input, Kind, Output};

@@ -4,13 +4,16 @@ use std::borrow::Cow;
 
 use proto::ServerId;
 
-use super::Output;
 use super::machine::{Member, Role};
+use super::{Notice, Output};
 use crate::disk::DiskCommand;
 use crate::wire::{ConfigText, Notification};
 use crate::{election, learner};
 use membership::quorum::Quorums;
 use membership::{Configuration, View};
+
+/// How long a removed observer may take to answer the requests of its clients.
+const REMOVAL_WAIT_MAX_MS: i64 = 5000;
 
 impl Member {
     /// A configuration was proposed. Its voters also take part in elections from now on.
@@ -88,8 +91,25 @@ impl Member {
             Some(designated) => designated != *leader,
             None => !before.keeps_leader(*leader, &next),
         };
-        if !before.has_same_servers(&next) && (other_role || other_leader) {
+        if before.has_same_servers(&next) || !(other_role || other_leader) {
+            return;
+        }
+        if other_leader || next.list().members.contains_key(&self.me) {
             self.successor = designated_leader;
+            self.stop_following(now_ms, learner::Ended::Reconfigured);
+        } else {
+            self.removal_due_ms = Some(now_ms + REMOVAL_WAIT_MAX_MS);
+            self.outputs.push_back(Output::Notice(Notice::Removed));
+        }
+    }
+
+    /// Whether this observer has been removed, and keeps its role until its clients are closed.
+    pub fn awaits_closed_clients(&self) -> bool {
+        self.removal_due_ms.is_some()
+    }
+
+    pub(super) fn complete_removal(&mut self, now_ms: i64) {
+        if self.awaits_closed_clients() {
             self.stop_following(now_ms, learner::Ended::Reconfigured);
         }
     }

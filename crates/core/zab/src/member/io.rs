@@ -1,6 +1,7 @@
 //! The settings, inputs and outputs of a member.
 
 use proto::{ServerId, Zxid};
+use thiserror::Error;
 
 use super::{Digests, Recovered};
 use crate::disk::{DiskCommand, Durable};
@@ -54,6 +55,12 @@ pub enum Input {
     Digests(Digests),
     /// The tree contradicts the digest of a snapshot that was loaded or written.
     FailedCheck,
+    /// The whole process has just stood still, as an otherwise idle thread has measured it. A server
+    /// that is merely busy has no pauses.
+    Paused {
+        /// For how long, ms.
+        paused_ms: i64,
+    },
     /// A disk command has completed.
     Durable(Durable),
     /// For the leader, or a follower that is an observer master; ignored in other roles.
@@ -75,6 +82,8 @@ pub enum Input {
     },
     /// Access control is still enabled after synchronizing with a leader that does not have it.
     LeaveLeaderWithoutAccessControl,
+    /// The answer to [`Notice::Removed`].
+    ClientsClosed,
     /// [`super::Member::poll_timeout`] has passed.
     Timeout,
 }
@@ -118,7 +127,7 @@ pub enum Output {
     Notice(Notice),
 }
 
-/// What operators have to know about damaged, empty or diverged servers.
+/// What operators have to know about damaged, empty, diverged or sick servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
     /// There is no election because too few servers can trust their history.
@@ -143,6 +152,37 @@ pub enum Notice {
     DigestUnresolved,
     /// The named server and this one have removed each other in two recoveries.
     RecoveredSeparately(ServerId),
+    /// This server has become the last choice in elections.
+    GaveWay(Sickness),
+    /// Whether this follower is starved and the others are not. Meanwhile the driver closes its
+    /// clients and accepts none.
+    Shedding(bool),
+    /// This observer is no longer in the server list. The driver answers and closes its clients, and
+    /// accepts none until the next role.
+    Removed,
+}
+
+/// Why a server gives way.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+pub enum Sickness {
+    /// A quorum has accused it.
+    #[error(
+        "a quorum of voters has waited for it in vain. Check its disk, its quorum port and the MTU \
+         of its links"
+    )]
+    Rejected,
+    /// It has led, and its followers have fallen silent.
+    #[error("it has stopped hearing its followers. Check their hosts and the network")]
+    Deaf,
+    /// Its disk has not finished a write.
+    #[error("its disk is full or slow")]
+    Disk,
+    /// Its process often stands still.
+    #[error(
+        "its process stands still for over a third of the time, and the other voters do not. Check \
+         its CPU limit, swapping and the load of its host"
+    )]
+    Starved,
 }
 
 /// What decides whether the clients of a role can stay connected.

@@ -8,11 +8,12 @@ use proto::{ServerId, Zxid, planted};
 use super::access_control::LeftLeader;
 use super::backoff::{Backoff, Repairs};
 use super::digests::Verification;
+use super::health::HealthMonitor;
 use super::participation::{LoggedWait, Participation};
 use super::recovery::FormerMembers;
 use super::status_exchange::Probe;
 use super::voter_status::{Report, VoterReports};
-use super::{EndedRole, Input, Output, Recovered, Settings};
+use super::{EndedRole, Input, Output, Recovered, Settings, Sickness};
 use crate::disk::{DiskCommand, Durable};
 use crate::election::{self, Election, Vote};
 use crate::history::History;
@@ -38,6 +39,8 @@ pub struct Member {
     pub(super) advertised: Option<Configuration>,
     /// The next leader, if a reconfiguration or a transfer designated one.
     pub(super) successor: Option<ServerId>,
+    /// When a removed observer ends its role at the latest.
+    pub(super) removal_due_ms: Option<i64>,
     pub(super) transfer_failure: Option<TransferError>,
     /// See [`Input::Transfer`].
     pub(super) is_leaving: bool,
@@ -60,6 +63,7 @@ pub struct Member {
     /// How this server takes part in the present search.
     pub(super) participation: Option<Participation>,
     pub(super) probe: Probe,
+    pub(super) health: HealthMonitor,
     pub(super) former: FormerMembers,
     backoff: Backoff,
     pub(super) repairs: Repairs,
@@ -96,6 +100,7 @@ impl Member {
             view: None,
             advertised: None,
             successor: None,
+            removal_due_ms: None,
             transfer_failure: None,
             is_leaving: false,
             needs_access_control: false,
@@ -111,6 +116,7 @@ impl Member {
             peers: VoterReports::default(),
             participation: None,
             probe: Probe::default(),
+            health: HealthMonitor::new(&settings.limits),
             former: FormerMembers::default(),
             backoff: Backoff::default(),
             repairs: Repairs::default(),
@@ -156,6 +162,7 @@ impl Member {
                     leader.handle(now_ms, leader::Input::Oracle { until_ms }, history);
                 }
             }
+            Input::Paused { paused_ms } => self.paused(now_ms, paused_ms),
             Input::Durable(durable) => self.durable(now_ms, durable, history),
             Input::Leader(input) => self.lead(now_ms, input, history),
             Input::Learner(input) => self.learn(now_ms, input, history),
@@ -164,6 +171,7 @@ impl Member {
             }
             Input::AccessControl { is_enabled } => self.needs_access_control = is_enabled,
             Input::LeaveLeaderWithoutAccessControl => self.leave_leader(now_ms),
+            Input::ClientsClosed => self.complete_removal(now_ms),
             Input::Timeout => self.timeout(now_ms, history),
         }
         self.enforce_access_control(now_ms);
@@ -185,13 +193,20 @@ impl Member {
             Role::Leading(leader) => leader.poll_timeout(),
             Role::Learning { learner, observers, .. } => {
                 let ping_ms = observers.as_ref().and_then(|observers| observers.poll_timeout());
-                [learner.poll_timeout(), ping_ms].into_iter().flatten().min()
+                [learner.poll_timeout(), ping_ms, self.removal_due_ms].into_iter().flatten().min()
             }
         };
-        [of_role, self.next_probe_ms(), self.verification.deadline_ms(), self.former.due_ms()]
-            .into_iter()
-            .flatten()
-            .min()
+        let health_ms = self.health.due_ms().filter(|_| !matches!(self.role, Role::Looking));
+        [
+            of_role,
+            health_ms,
+            self.next_probe_ms(),
+            self.verification.deadline_ms(),
+            self.former.due_ms(),
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 
     /// The server's state.
@@ -260,6 +275,7 @@ impl Member {
         self.role = Role::Looking;
         self.role_began_ms = now_ms;
         self.participation = None;
+        self.review_health(now_ms, history);
         self.review(now_ms, history);
     }
 
@@ -303,6 +319,9 @@ impl Member {
         if matches!(self.role, Role::Looking) || self.is_comparing() {
             self.review(now_ms, history);
         }
+        if self.removal_due_ms.is_some_and(|due_ms| due_ms <= now_ms) {
+            self.complete_removal(now_ms);
+        }
         match &mut self.role {
             Role::Draining => {}
             Role::Looking => self.election.handle(now_ms, election::Input::Timeout),
@@ -314,10 +333,11 @@ impl Member {
                 }
             }
         }
+        self.check_health(now_ms, history);
     }
 
     /// Handles the outputs of the election and of the role, until neither has any.
-    fn collect(&mut self, now_ms: i64, history: &dyn History) {
+    pub(super) fn collect(&mut self, now_ms: i64, history: &dyn History) {
         loop {
             if let Some(output) = self.election.poll_output() {
                 self.on_election_output(now_ms, output, history);
@@ -352,7 +372,10 @@ impl Member {
             election::Output::Decided { .. } if self.verification.has_failed_check => {
                 self.begin_repair(now_ms, Cause::FailedCheck, history);
             }
-            election::Output::Decided { state, vote } => self.begin(now_ms, state, vote),
+            election::Output::Decided { state, vote } => {
+                self.begin(now_ms, state, vote);
+                self.withdraw_accusation(history);
+            }
             election::Output::VoterLooking { voter, peer_epoch } => {
                 self.lead(now_ms, leader::Input::VoterLooking { voter, peer_epoch }, history);
             }
@@ -386,6 +409,7 @@ impl Member {
         };
         leader.set_ensemble(self.recovered.ensemble, self.new_ensemble_id());
         leader.set_isolated(self.election.isolated().iter().copied());
+        leader.set_last_choices(self.last_choices(now_ms));
         leader.set_oracle(now_ms, self.election.oracle().clone(), self.election.decides_alone());
         self.outputs.push_back(Output::Lead);
         self.role = Role::Leading(Box::new(leader));
@@ -401,9 +425,7 @@ impl Member {
         }
         let leader = self.peers.later_leader(&self.quorums, self.recovered.position.current);
         if let Some(other) = leader.filter(|leader| *leader != self.me) {
-            let ended = leader::Output::Ended(leader::Ended::OtherLeader(other));
-            self.outputs.push_back(Output::Leader(ended));
-            self.end_role(now_ms);
+            self.stop_leading(now_ms, leader::Ended::OtherLeader(other));
         }
     }
 
@@ -483,6 +505,9 @@ impl Member {
             | Output::Learner(learner::Output::Ended(learner::Ended::Transferred(successor))) => {
                 self.successor = Some(successor);
                 self.outputs.push_back(output);
+                if self.leader().is_some() {
+                    self.handed_over(now_ms);
+                }
                 self.end_role(now_ms);
             }
             Output::Leader(leader::Output::TransferFailed(why))
@@ -505,13 +530,23 @@ impl Member {
                 self.outputs.push_back(output);
                 self.end_role(now_ms);
                 self.election.handle(now_ms, election::Input::LostContact);
+                self.give_way(now_ms, Sickness::Deaf);
+            }
+            Output::Leader(leader::Output::Ended(
+                why @ (leader::Ended::SlowDisk { .. } | leader::Ended::EpochUnwritten),
+            )) => {
+                self.stop_leading(now_ms, why);
+                self.give_way(now_ms, Sickness::Disk);
             }
             Output::Learner(learner::Output::Ended(learner::Ended::HeartbeatTimeout)) => {
                 // The next election does not wait for its vote.
                 if let Some((_, leader)) = self.learner() {
                     self.election.handle(now_ms, election::Input::LinkDown(leader));
                 }
-                self.stop_following(now_ms, learner::Ended::HeartbeatTimeout);
+                self.accuse_and_leave(now_ms, learner::Ended::HeartbeatTimeout);
+            }
+            Output::Learner(learner::Output::Ended(learner::Ended::Unheard)) => {
+                self.accuse_and_leave(now_ms, learner::Ended::Unheard);
             }
             Output::Learner(learner::Output::Ended(learner::Ended::LeaderLacks(zxid))) => {
                 self.begin_repair(now_ms, Cause::LeaderLacks(zxid), history);
@@ -545,6 +580,11 @@ impl Member {
         }
     }
 
+    pub(super) fn stop_leading(&mut self, now_ms: i64, why: leader::Ended) {
+        self.outputs.push_back(Output::Leader(leader::Output::Ended(why)));
+        self.end_role(now_ms);
+    }
+
     pub(super) fn stop_following(&mut self, now_ms: i64, why: learner::Ended) {
         self.outputs.push_back(Output::Learner(learner::Output::Ended(why)));
         self.end_role(now_ms);
@@ -553,6 +593,7 @@ impl Member {
     /// The next election begins once no disk write is in flight.
     pub(super) fn drain(&mut self, now_ms: i64) {
         self.role = Role::Draining;
+        self.removal_due_ms = None;
         self.election.handle(now_ms, election::Input::Stop);
         self.outputs.push_back(Output::Drain);
     }
@@ -578,6 +619,7 @@ impl Member {
                 logs_session_moves: self.settings.limits.keeps_clients,
             },
         };
+        self.note_disk_lag(now_ms, self.ended_role.disk_lag_ms);
         if !established {
             let attempt = if now_ms - self.role_began_ms >= self.settings.limits.init_ms() {
                 election::Input::AttemptTimedOut { leader }

@@ -12,7 +12,8 @@
 //! vote is made from the position that the disk then has. A role that has ended can neither write
 //! nor send any more.
 //!
-//! A member that cannot trust its history abstains, and is repaired from a leader (`repair`).
+//! A member that cannot trust its history abstains, and is repaired from a leader (`repair`). One
+//! that makes no progress gives way (`health`).
 //!
 //! Source: `QuorumPeer.run`.
 
@@ -22,10 +23,12 @@ mod comparison;
 mod configuration;
 mod digests;
 mod ensemble_id;
+mod health;
 mod io;
 mod machine;
 mod observer_master;
 mod participation;
+mod pauses;
 mod recovery;
 mod repair;
 mod repair_rules;
@@ -35,5 +38,6 @@ mod voter_status;
 
 pub use crate::integrity::Recovered;
 pub use digests::{Digests, INQUIRY_BACKOFF_MS};
-pub use io::{EndedRole, Input, Notice, Output, Settings};
+pub use health::HOLD_DOWN_MS;
+pub use io::{EndedRole, Input, Notice, Output, Settings, Sickness};
 pub use machine::Member;

@@ -96,11 +96,7 @@ impl Member {
             self.repairs.begin(now_ms);
         }
         match self.role {
-            Role::Leading(_) => {
-                self.outputs
-                    .push_back(Output::Leader(leader::Output::Ended(leader::Ended::NeedsRepair)));
-                self.end_role(now_ms);
-            }
+            Role::Leading(_) => self.stop_leading(now_ms, leader::Ended::NeedsRepair),
             Role::Learning { .. } => self.stop_following(now_ms, learner::Ended::NeedsRepair),
             Role::Looking | Role::Draining => self.drain(now_ms),
         }

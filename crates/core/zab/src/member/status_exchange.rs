@@ -75,11 +75,20 @@ impl Member {
                 self.probe.restart(now_ms);
             }
             self.peers.record(now_ms, from, report);
+            if !is_ignored {
+                self.record_health(now_ms, from, &notification, history);
+            }
             self.yield_to_other_leader(now_ms);
             self.review(now_ms, history);
         }
         if wants_reply {
             self.send_status(from, false, history);
+        }
+        // Those that still follow a rejected leader are about to leave it.
+        if notification.state != ServerState::Looking
+            && self.is_rejected(now_ms, notification.leader)
+        {
+            return;
         }
         if is_ignored {
             if notification.state != ServerState::Looking {
@@ -170,6 +179,7 @@ impl Member {
             has_access_control: true,
             is_unused: !self.has_data(self.history_end(history)),
             copy_of: self.recovered.copy_of,
+            health: self.own_health(),
         }
     }
 

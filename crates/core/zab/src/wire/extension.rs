@@ -134,6 +134,39 @@ pub struct Status {
     /// Whether the sender's history has only sessions, and no node. Earlier releases end before
     /// this field.
     pub is_unused: bool,
+    /// `None` if the sender detects no stalls. Earlier releases end before this field.
+    pub health: Option<Health>,
+}
+
+/// Whether a voter and its leader make progress.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Health {
+    /// The leader that keeps the sender waiting, or that it has just left for that.
+    pub accused: Option<ServerId>,
+    /// Whether the sender has lately given way.
+    pub is_last_choice: bool,
+    /// Whether the sender's process has lately stood still more than is normal.
+    pub has_pauses: bool,
+    /// Whether the sender has an established leader, or is one.
+    pub serves: bool,
+}
+
+impl Health {
+    fn encode(&self, out: &mut Vec<u8>) {
+        out.put_i64(self.accused.map_or(-1, |server| server.0));
+        for flag in [self.is_last_choice, self.has_pauses, self.serves] {
+            out.put_bool(flag);
+        }
+    }
+
+    fn decode(r: &mut Reader<'_>) -> Option<Self> {
+        Some(Health {
+            accused: Some(ServerId(r.i64().ok()?)).filter(|id| id.0 >= 0),
+            is_last_choice: r.bool().ok()?,
+            has_pauses: r.bool().ok()?,
+            serves: r.bool().ok()?,
+        })
+    }
 }
 
 impl Status {
@@ -169,6 +202,9 @@ impl Status {
         }
         out.put_i64(self.copy_of.map_or(-1, |server| server.0));
         out.put_bool(self.is_unused);
+        if let Some(health) = self.health {
+            health.encode(out);
+        }
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -196,6 +232,7 @@ impl Status {
             // An earlier release does not remember whether it has taken a snapshot.
             copy_of: Some(r.i64().map_or(UNKNOWN_SOURCE, ServerId)).filter(|id| id.0 >= 0),
             is_unused: r.bool().unwrap_or(false),
+            health: Health::decode(r),
         })
     }
 }
@@ -254,7 +291,18 @@ mod tests {
                 has_access_control: at == 3,
                 is_unused: at == 1,
                 copy_of: (at == 2).then_some(ServerId(0)),
+                health: None,
             };
+            let health = Health {
+                accused: (at == 0).then_some(ServerId(0)),
+                is_last_choice: at == 1,
+                has_pauses: at == 2,
+                serves: at == 3,
+            };
+            let with_health = Status { health: Some(health), ..status.clone() };
+            let mut bytes = Vec::new();
+            with_health.encode(&mut bytes);
+            assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(with_health));
             let mut bytes = Vec::new();
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));

@@ -97,6 +97,9 @@ pub enum FromLeader {
     },
     /// A PING without a zxid, which wants no answer. Only for a learner that has asked for it.
     Heartbeat,
+    /// A heartbeat from a leader to which this learner is silent. Earlier releases ignore its data,
+    /// and take it for an ordinary one.
+    Unheard,
     /// Whether a session is valid.
     Revalidate {
         /// The session.
@@ -152,6 +155,7 @@ impl FromLeader {
             }
             FromLeader::Ping { zxid } => (Kind::Ping, *zxid, None),
             FromLeader::Heartbeat => (Kind::Ping, none, None),
+            FromLeader::Unheard => (Kind::Ping, none, Some(Payload::new())),
             FromLeader::Revalidate { session, valid } => {
                 let data = bytes(|out| {
                     out.put_i64(session.0);
@@ -216,6 +220,7 @@ impl FromLeader {
                 let txn = txn(kind, zxid, Some(record))?;
                 FromLeader::InformAndActivate { txn, designated_leader }
             }
+            PacketKind::Ping if zxid == Zxid(-1) && data.is_some() => FromLeader::Unheard,
             PacketKind::Ping if zxid == Zxid(-1) => FromLeader::Heartbeat,
             PacketKind::Ping => FromLeader::Ping { zxid },
             PacketKind::Revalidate => {

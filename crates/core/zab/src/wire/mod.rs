@@ -25,7 +25,7 @@ mod transfer;
 
 pub use auth_id_cache::AuthIdCache;
 pub use error::Error;
-pub use extension::{Extension, Status, Upstream};
+pub use extension::{Extension, Health, Status, Upstream};
 pub use frame::{ELECTION_MESSAGE_MAX_BYTES, ElectionFrames, put_election_frame};
 pub use from_leader::{FromLeader, ProposedTxn};
 pub use from_learner::{ForwardedRequest, FromLearner};

@@ -5,6 +5,7 @@ mod contents;
 mod directories;
 mod ensemble;
 mod files;
+mod health;
 mod hostnames;
 mod limits;
 mod machine;

@@ -1,8 +1,8 @@
 //! The list of all checks, in the order in which they are reported.
 
 use super::{
-    Check, certificates, contents, directories, ensemble, files, hostnames, limits, machine, myid,
-    network, owners, paths, ports, repairs, server_list, servers, settings, syntax,
+    Check, certificates, contents, directories, ensemble, files, health, hostnames, limits,
+    machine, myid, network, owners, paths, ports, repairs, server_list, servers, settings, syntax,
 };
 use crate::evidence::Evidence;
 use crate::finding::Problem;
@@ -128,6 +128,8 @@ pub static CHECKS: &[Check] = &[
         repairs::awaited_repairs,
         "It neither serves nor votes until it is repaired.",
     ),
+    check("starved", health::shedding, "The other servers have all its clients."),
+    check("gave-way", health::gave_way, "A disk, host or link that has stalled may do so again."),
     check("repaired", repairs::repairs, "A disk that has damaged data once may do so again."),
     check(
         "history-left",

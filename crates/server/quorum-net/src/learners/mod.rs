@@ -39,7 +39,7 @@ pub enum LearnerEvent {
         /// How long the oldest of them waited.
         waited: Duration,
     },
-    /// A snapshot or log replay has made progress.
+    /// A snapshot, a log replay or a large packet from the learner has made progress.
     Progress(LearnerId),
     /// An [`Entries`](zab::leader::Item::Entries) item has been sent completely.
     EntriesSent(LearnerId),

@@ -93,6 +93,8 @@ fn deliver(
     if !packets.is_empty() {
         *slot = None;
         context.emit(LearnerEvent::Packets(learner.id, packets));
+    } else if slot.is_none() && inbound.is_progress_due() {
+        context.emit(LearnerEvent::Progress(learner.id));
     }
     result.map_err(|error| format!("invalid packet from the learner: {error}"))
 }

@@ -96,7 +96,7 @@ impl Clients {
     /// Closes the connections of all clients once their requests are answered, and waits for that.
     pub(crate) fn drain_all(&self) {
         let (waiting_stop, drained) = mpsc::channel();
-        self.broadcast(|| IoMessage::DrainAll(waiting_stop.clone()));
+        self.broadcast(|| IoMessage::DrainAll(Some(waiting_stop.clone())));
         drop(waiting_stop);
         // Nothing is sent: the wait ends when the last I/O thread drops its sender.
         let _ = drained.recv();
@@ -114,6 +114,10 @@ impl ClientSink for Clients {
 
     fn disconnect_all(&self) {
         self.broadcast(|| IoMessage::DisconnectAll);
+    }
+
+    fn shed_all(&self) {
+        self.broadcast(|| IoMessage::DrainAll(None));
     }
 
     fn close_for_watches(&self, conn: peer::ConnId, bytes: usize) {

@@ -22,6 +22,7 @@ use super::history::History;
 use super::inputs::{leader_inputs, learner_inputs};
 use super::learner_names::LearnerNames;
 use super::oracle::spawn_oracle_poller;
+use super::pauses::spawn_pause_monitor;
 use super::tls::watch_keys;
 use super::topology::Topology;
 use super::topology::member_settings;
@@ -102,11 +103,15 @@ impl Links {
         let election = open_election_port(&shared, &core, &topology, &failures)?;
         watch_keys(&shared, topology.tls(), &topology.hosts)?;
         spawn_oracle_poller(&shared, &core)?;
+        let limits = member_settings(&shared.config).limits;
+        if limits.detects_stalls() {
+            spawn_pause_monitor(&shared, &core)?;
+        }
         let role = Mutex::new(Role::None);
         let commands = Mailbox::default();
         let topology = Mutex::new(topology);
         let election = RwLock::new(Arc::new(election));
-        let heartbeats = HeartbeatRepeater::new(&member_settings(&shared.config).limits);
+        let heartbeats = HeartbeatRepeater::new(&limits);
         let names = Arc::new(LearnerNames::new(shared.events.clone()));
         Ok(Links {
             shared,
@@ -346,7 +351,9 @@ impl QuorumSink for Links {
     fn send_to_learner(&self, to: LearnerId, items: Vec<Item>) {
         for item in &items {
             match item {
-                Item::Packet(FromLeader::Heartbeat) => self.heartbeats.sent(Receiver::Learner(to)),
+                Item::Packet(FromLeader::Heartbeat | FromLeader::Unheard) => {
+                    self.heartbeats.sent(Receiver::Learner(to))
+                }
                 Item::Packet(FromLeader::UpToDate) => {
                     self.names.joined(to, &self.shared.status.members())
                 }

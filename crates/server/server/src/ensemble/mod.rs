@@ -16,6 +16,7 @@ mod inputs;
 mod learner_names;
 mod links;
 mod oracle;
+mod pauses;
 mod sasl;
 mod tls;
 mod topology;

@@ -312,6 +312,7 @@ pub(super) fn member_settings(config: &Config) -> member::Settings {
             diff_syncs_max: tuning.diff_syncs_max.unwrap_or(defaults.limits.diff_syncs_max),
             force_snapshot: tuning.force_snapshot_sync,
             heartbeat_timeout_ms: config.extensions.heartbeat_timeout_ms,
+            stall_detection: config.extensions.stall_detection,
             initial_counter: tuning.initial_zxid_counter,
             keeps_clients: config.extensions.keep_clients,
             ..defaults.limits

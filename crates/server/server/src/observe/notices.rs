@@ -94,7 +94,7 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
         Notice::Established { epoch, state, leader } => {
             established(events, status, *state, *leader, *epoch)
         }
-        Notice::Repair(notice) => repair(events, status, notice),
+        Notice::Member(notice) => of_member(metrics, events, status, notice),
         Notice::LeadingEnded(zab::leader::Ended::Transferred(to))
         | Notice::FollowingEnded(zab::learner::Ended::Transferred(to)) => {
             log_event!(
@@ -119,6 +119,9 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
             log_event!(events, Role, Info, "This server no longer commits alone")
         }
         Notice::FollowingEnded(why) => {
+            if *why == zab::learner::Ended::LeaderStalled {
+                metrics.count(Counter::StalledLeadersCount, 1);
+            }
             warn!("Stopped following the leader: {why}");
             let leader =
                 status.leader().map_or("the leader".to_owned(), |id| server(&status.members(), id));
@@ -222,7 +225,7 @@ fn established(
     );
 }
 
-fn repair(events: &Events, status: &Status, notice: &member::Notice) {
+fn of_member(metrics: &Metrics, events: &Events, status: &Status, notice: &member::Notice) {
     let members = &status.members();
     match notice {
         member::Notice::Waiting { absent, abstaining, foreign } => {
@@ -248,6 +251,28 @@ fn repair(events: &Events, status: &Status, notice: &member::Notice) {
             "Server {} and this server were recovered separately, so two ensembles accept writes. \
              Stop the one with the wrong data, and move its version-2 away before you add it again",
             rival
+        ),
+        member::Notice::GaveWay(why) => {
+            metrics.count(Counter::GaveWayCount, 1);
+            log_event!(
+                events,
+                Election,
+                Warning,
+                "This server gives way, and is the last choice in elections for {} s: {why}",
+                member::HOLD_DOWN_MS / 1000
+            );
+        }
+        member::Notice::Shedding(is_shedding) => {
+            status.set_shedding(*is_shedding);
+            if *is_shedding {
+                let why = member::Sickness::Starved;
+                log_event!(events, Role, Warning, "This server closes its clients: {why}");
+            } else {
+                log_event!(events, Role, Info, "This server accepts clients again");
+            }
+        }
+        member::Notice::Removed => info!(
+            "This observer is no longer in the server list: closing its clients once they are answered"
         ),
         member::Notice::DigestConfirmed => {
             log_event!(

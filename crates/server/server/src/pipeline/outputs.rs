@@ -2,11 +2,12 @@
 
 use std::sync::{Arc, mpsc};
 
-use peer::{Output, Peer, take_with_capacity};
+use peer::{Notice, Output, Peer, take_with_capacity};
 use proto::Zxid;
 use queues::Mailbox;
 use zab::ServerState;
 use zab::leader::{Item, LearnerId};
+use zab::member::Notice::{Removed, Shedding};
 use zab::wire::FromLearner;
 
 use super::messages::LogMessage;
@@ -75,6 +76,9 @@ impl Outputs {
                 Output::SnapshotEnded(ended) => self.snapshots.discard(ended),
                 Output::Notice(notice) => {
                     notices::report(&notice, &shared.metrics, &shared.events, &shared.status);
+                    if let Notice::Member(Shedding(true) | Removed) = notice {
+                        self.clients.shed_all();
+                    }
                 }
                 Output::ToLearner(learner, item) => self.queue_for_learner(learner, item),
                 Output::ToLeader(packet) => self.to_leader.push(packet),

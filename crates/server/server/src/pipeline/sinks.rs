@@ -17,6 +17,9 @@ pub(crate) trait ClientSink: Send + Sync {
     /// Closes the connections of all clients.
     fn disconnect_all(&self);
 
+    /// Closes them once their requests are answered.
+    fn shed_all(&self);
+
     /// Closes a connection whose watches hold `bytes`, to make room for others.
     fn close_for_watches(&self, conn: ConnId, bytes: usize);
 

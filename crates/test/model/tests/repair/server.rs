@@ -271,6 +271,7 @@ impl Server {
             DiskCommand::PersistAcceptedEpoch(it) => self.disk.persist(Durable::AcceptedEpoch(it)),
             DiskCommand::PersistCurrentEpoch(it) => self.disk.persist(Durable::CurrentEpoch(it)),
             DiskCommand::PersistEnsembleId(it) => self.disk.persist(Durable::EnsembleId(it)),
+            DiskCommand::Trial => Durable::Trial,
             DiskCommand::ConfirmCopy(by) => self.disk.persist(Durable::CopyConfirmed(by)),
             DiskCommand::BeginRepair(reason) => {
                 env.observed.repair_begun(self.id, reason.cause);

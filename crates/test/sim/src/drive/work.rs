@@ -269,7 +269,10 @@ impl Drive {
                 What::DiskCommand(StorageCommand::Truncate { to, .. }) => record.truncate(to),
                 What::DiskCommand(StorageCommand::Install { zxid, .. }) => record.install(zxid),
                 What::PersistView(view) => self.view = Some(view),
-                What::Roll | What::Stage(_) | What::Checkpoint(_) => {}
+                What::DiskCommand(StorageCommand::Trial)
+                | What::Roll
+                | What::Stage(_)
+                | What::Checkpoint(_) => {}
             }
         }
     }

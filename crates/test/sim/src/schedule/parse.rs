@@ -8,7 +8,7 @@ use zab::wire::PacketKind;
 use super::{ClientAction, Condition, Fact, Failure, Line, Step};
 use crate::Knobs;
 use crate::drive::Damage;
-use crate::world::Point;
+use crate::world::{Gray, Point};
 
 /// Reads a whole schedule.
 pub(super) fn parse(text: &str) -> Result<(Knobs, Vec<Line>), Failure> {
@@ -55,6 +55,8 @@ fn set(knobs: &mut Knobs, knob: &str, value: &str) -> Option<()> {
         "tick_ms" => knobs.tick_ms = value.parse().ok()?,
         "heartbeat_timeout_ms" => knobs.heartbeat_timeout_ms = value.parse().ok()?,
         "session_timeout_ms" => knobs.session_timeout_ms = Some(value.parse().ok()?),
+        "stall_detection" => knobs.stall_detection = value.parse().ok()?,
+        "delay_max_ms" => knobs.delay_max_ms = value.parse().ok()?,
         "clients" => knobs.clients = value.parse().ok()?,
         "counter_max" => knobs.counter_max = value.parse().ok()?,
         "reconfig" => knobs.reconfig = value.parse().ok()?,
@@ -98,6 +100,13 @@ impl Parser<'_> {
             }
             ["resend", way] => self.one_way(way).map(|(from, to)| Step::Resend(from, to))?,
             ["heal"] => Step::Heal,
+            ["sick", id, kind] => {
+                let (_, gray) = Gray::ALL.iter().find(|(name, _)| name == kind)?;
+                Step::Sicken(self.server(id)?, *gray)
+            }
+            ["cure", id] => Step::Cure(self.server(id)?),
+            ["pause", ms, ids @ ..] => Step::Pause(ms.parse().ok()?, self.servers(ids)?),
+            ["within", ms, what @ ..] => Step::Within(ms.parse().ok()?, self.condition(what)?),
             ["hold", at @ ..] => Step::Hold(self.point(at)?),
             ["release"] => Step::Release(None),
             ["release", at @ ..] => Step::Release(Some(self.point(at)?)),

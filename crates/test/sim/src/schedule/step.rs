@@ -2,7 +2,7 @@ use proto::ServerId;
 
 use super::Condition;
 use crate::drive::Damage;
-use crate::world::Point;
+use crate::world::{Gray, Point};
 
 /// One line of a schedule.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,6 +37,12 @@ pub(crate) enum Step {
     Resend(ServerId, ServerId),
     /// `heal`: everything passes again, also what waited.
     Heal,
+    /// `sick 3 hung-disk`, or another of [`Gray::ALL`].
+    Sicken(ServerId, Gray),
+    /// `cure 3`
+    Cure(ServerId),
+    /// `pause 5000 1 2 3`: these machines stand still for so many ms.
+    Pause(i64, Vec<ServerId>),
     /// `hold log 1`, `hold epoch 1`, `hold ACK 1>3` or another type of packet: whatever comes to
     /// this [`Point`] waits there.
     Hold(Point),
@@ -63,6 +69,8 @@ pub(crate) enum Step {
     Run(i64),
     /// `run until CONDITION`
     RunUntil(Condition),
+    /// `within 5000 CONDITION`: as `run until`, for at most so many ms.
+    Within(i64, Condition),
     /// `expect CONDITION`
     Expect(Condition),
 }

@@ -40,6 +40,10 @@ pub(super) enum Event {
     InterruptReconfig,
     /// A full disk has room again.
     DiskSpaceFreed(ServerId),
+    /// A starved server is paused again.
+    Starve(ServerId),
+    /// A gray failure ends.
+    Cure(ServerId),
     /// A partition ends.
     Heal(Vec<(ServerId, ServerId)>),
     /// A server starts.

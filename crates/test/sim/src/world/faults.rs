@@ -2,8 +2,8 @@
 
 use proto::ServerId;
 
-use super::World;
 use super::event::Event;
+use super::{Gray, World};
 
 #[derive(Debug, Clone, Copy)]
 enum Fault {
@@ -28,6 +28,7 @@ enum Fault {
     ClientStall,
     ClientPause,
     Transfer,
+    Gray,
 }
 
 impl World {
@@ -90,6 +91,11 @@ impl World {
                 let target = Some(self.rng.one_of(&ids)).filter(|_| self.rng.chance(500));
                 self.request_transfer(victim, target, false);
             }
+            Fault::Gray => {
+                let (_, gray) = self.rng.one_of(&Gray::ALL);
+                self.sicken(victim, gray);
+                self.schedule(2 * ms, Event::Cure(victim));
+            }
             Fault::DiskFull => self.fill_disk(victim, ms),
             Fault::ClientReset | Fault::ClientStall | Fault::ClientPause => {
                 self.client_fault(fault, ms);
@@ -147,6 +153,10 @@ impl World {
             (knobs.transfers, Fault::Transfer),
             (knobs.transfers, Fault::Transfer),
             (knobs.transfers, Fault::Transfer),
+            (knobs.gray, Fault::Gray),
+            (knobs.gray, Fault::Gray),
+            (knobs.gray, Fault::Gray),
+            (knobs.gray, Fault::Gray),
         ];
         all.into_iter().filter(|(on, _)| *on).map(|(_, fault)| fault).collect()
     }
@@ -171,11 +181,15 @@ impl World {
         }
     }
 
-    fn pause(&mut self, id: ServerId, ms: i64) {
+    pub(super) fn pause(&mut self, id: ServerId, ms: i64) {
         self.note(format_args!("{id} pauses for {ms}"));
         let until_ms = self.now_ms + ms;
         let machine = self.machine(id);
         machine.paused_until_ms = machine.paused_until_ms.max(until_ms);
+        if self.knobs.heartbeat_timeout_ms > 0 {
+            let paused = zab::member::Input::Paused { paused_ms: ms };
+            self.feed_later(ms, id, peer::Input::Member(paused));
+        }
     }
 
     /// The followers of a server lose their connections to it at once. The server does not notice,

@@ -54,11 +54,11 @@ impl World {
     pub(super) fn write(&mut self, id: ServerId) {
         let incarnation = self.machines[&id].incarnation;
         if self.machine(id).disk.start_log() {
-            let ms = self.rng.between(0, self.knobs.disk_max_ms);
+            let ms = self.disk_ms(id);
             self.schedule(ms, Event::LogDone(id, incarnation));
         }
         if self.machine(id).disk.start_epoch() {
-            let ms = self.rng.between(0, self.knobs.disk_max_ms);
+            let ms = self.disk_ms(id);
             self.schedule(ms, Event::EpochDone(id, incarnation));
         }
     }

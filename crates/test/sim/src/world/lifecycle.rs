@@ -63,6 +63,7 @@ impl World {
             tree,
             watches: Watches::with_seed(1),
             is_serving: false,
+            is_shedding: false,
             serves_since_ms: 0,
             reconnects_ms: Default::default(),
             paused_since_ms: None,
@@ -140,6 +141,8 @@ impl World {
             tick_ms: self.knobs.tick_ms,
             counter_max: self.knobs.counter_max,
             heartbeat_timeout_ms: self.knobs.heartbeat_timeout_ms,
+            stall_detection: self.knobs.stall_detection
+                && !(self.knobs.java_like && id == ServerId(1)),
             backlog_max_bytes: self.knobs.backlog_max_bytes,
             force_snapshot: self.knobs.force_snapshot,
             epoch_wait_max_ms: self.knobs.epoch_wait_max_ms,

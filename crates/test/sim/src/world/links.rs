@@ -14,8 +14,8 @@ use zab::wire::{
 };
 use zab::{learner, member};
 
-use super::World;
 use super::event::Event;
+use super::{Gray, World};
 use crate::drive::SnapshotTransfer;
 use crate::network::{Channel, Link, Message};
 
@@ -82,9 +82,11 @@ impl World {
     /// Sends what waits, up to entries that are not on the disk yet.
     fn flush_held(&mut self, id: ServerId, link: u64) {
         let end = self.machines[&id].disk.record.end();
+        let can_read = !self.has_gray(id, Gray::HungDisk);
         let is_there = |item: &mut Item| match item {
-            Item::Entries { ends, .. } => ends.last() <= Some(&end),
-            _ => true,
+            Item::Entries { ends, .. } => can_read && ends.last() <= Some(&end),
+            Item::Snapshot { .. } => can_read,
+            Item::Packet(_) => true,
         };
         while let Some(open) = self.network.links.get_mut(&link)
             && let Some(item) = open.held.pop_front_if(is_there)
@@ -167,7 +169,10 @@ impl World {
         }
         if !matches!(
             message,
-            FromLeader::Ping { .. } | FromLeader::Heartbeat | FromLeader::Proposal(_)
+            FromLeader::Ping { .. }
+                | FromLeader::Heartbeat
+                | FromLeader::Unheard
+                | FromLeader::Proposal(_)
         ) {
             let packet = message.to_packet();
             self.note(format_args!("{id} to {link}: {} {}", packet.kind, packet.zxid));
@@ -186,7 +191,7 @@ impl World {
     }
 
     fn send(&mut self, link: u64, channel: usize, message: Message) {
-        let (now_ms, delay_ms) = (self.now_ms, self.delay());
+        let (now_ms, delay_ms) = (self.now_ms, self.delay() + self.retransmission_ms(link));
         let Some(open) = self.network.links.get_mut(&link) else { return };
         let at_ms = open.channels[channel].send(message, now_ms, delay_ms);
         self.schedule(at_ms - now_ms, Event::Deliver { link, channel });
@@ -195,8 +200,8 @@ impl World {
     pub(super) fn deliver(&mut self, id: u64, channel: usize) {
         let Some(link) = self.network.links.get(&id) else { return };
         let (from, to) = link.ends(channel);
-        if !self.network.passes(from, to) {
-            // TCP tries again; see `heal`.
+        if !self.network.passes(from, to) || self.is_stuck(id, channel) {
+            // TCP tries again; see `heal` and `cure`.
             return;
         }
         let link = self.network.links.get_mut(&id);
@@ -222,7 +227,7 @@ impl World {
         let is_of_link =
             |event: &Event| matches!(event, Event::Deliver { link, channel: 0 } if *link == id);
         let (&key, event) = due.find(|(_, event)| is_of_link(event))?;
-        if self.held_at(event).is_some() {
+        if self.held_at(event).is_some() || self.is_stuck(id, 0) {
             return None;
         }
         self.queue.remove(&key);
@@ -307,6 +312,10 @@ impl World {
         let waits = learner.server.as_ref().is_some_and(|server| server.upstream.is_none());
         if learner.role != role || !waits {
             return;
+        }
+        if self.has_gray(leader, Gray::BlockedPort) {
+            // A firewall that drops packets refuses nothing.
+            return self.schedule(ATTEMPT_PAUSE_MS, Event::Connect { from, role, leader, attempt });
         }
         let Some(to) = self.listener_for(from, leader, attempt) else {
             if attempt < ATTEMPTS_MAX {

@@ -10,6 +10,7 @@ mod disputes;
 mod event;
 mod faults;
 mod files;
+mod gray;
 mod holds;
 mod joiners;
 mod kept_clients;
@@ -42,6 +43,7 @@ use crate::rng::Rng;
 use crate::trace::Trace;
 use crate::{Knobs, Report};
 use event::Event;
+pub(crate) use gray::Gray;
 use holds::Holds;
 pub(crate) use holds::Point;
 pub use memory::run_filling_memory;
@@ -156,7 +158,8 @@ impl World {
         knobs.damage = more.chance(300);
         knobs.wipes |= knobs.damage && more.chance(500);
         knobs.divergence = !knobs.damage && !knobs.wipes && !knobs.reconfig && more.chance(150);
-        if more.chance(300) {
+        knobs.gray = Rng::new(seed.rotate_left(48)).chance(250);
+        if more.chance(300) || knobs.gray {
             knobs.heartbeat_timeout_ms = 3 * knobs.tick_ms + 2 * knobs.delay_max_ms;
         }
         knobs.sliced_output = more.chance(500);

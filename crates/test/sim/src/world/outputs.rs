@@ -3,7 +3,7 @@
 use peer::{IoBatch, Notice, Output};
 use proto::{ServerId, SessionId};
 use zab::ServerState;
-use zab::learner;
+use zab::{learner, member};
 
 use super::World;
 use super::event::Event;
@@ -81,6 +81,17 @@ impl World {
         }
     }
 
+    /// The I/O threads, which answer the clients first, are not simulated: the clients just leave.
+    fn shed_clients(&mut self, id: ServerId) {
+        for client in 0..self.clients.len() {
+            let is_there =
+                |conn: &u64| self.network.wires.get(conn).is_some_and(|wire| wire.server == id);
+            if let Some(conn) = self.clients[client].conn.filter(is_there) {
+                self.close_connection(client, conn);
+            }
+        }
+    }
+
     fn is_alive(&self, session: SessionId) -> bool {
         // The leader does not learn of activity at a read-only server.
         let is_heard_of = |conn: &u64| !self.history.undecided.contains(conn);
@@ -118,6 +129,15 @@ impl World {
             Notice::FollowingEnded(learner::Ended::Misbehaved(misbehaved)) => {
                 self.misbehaved(id, misbehaved);
             }
+            Notice::Member(member::Notice::Shedding(is_shedding)) => {
+                if let Some(server) = &mut self.machine(id).server {
+                    server.is_shedding = *is_shedding;
+                }
+                if *is_shedding {
+                    self.shed_clients(id);
+                }
+            }
+            Notice::Member(member::Notice::Removed) => self.shed_clients(id),
             Notice::ConnectionsKept { count, is_transfer: false } => self.kept += count,
             Notice::UnreadableTxn { zxid, reason } => {
                 self.violated("Z19 message", format!("server {id} cannot read {zxid}: {reason}"));

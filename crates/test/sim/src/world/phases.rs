@@ -51,7 +51,7 @@ impl World {
     fn liveness(&mut self, rule: &'static str) {
         self.faulty = false;
         self.note(format_args!("faults stop"));
-        self.let_pauses_end();
+        self.cure_all();
         self.leave_some_down();
         let blocked: Vec<_> = self.network.blocked.iter().copied().collect();
         self.heal(&blocked);
@@ -78,11 +78,18 @@ impl World {
         if self.invariants.violation.is_none() {
             self.must_be_stable();
         }
+        // Every other server has to be healthy, connected, and able to accuse a leader.
+        let are_others_healthy = self.left_down.is_empty() && !self.knobs.partial_links;
+        let is_plain = !self.knobs.java_like && !self.knobs.reconfig;
+        if self.knobs.gray && are_others_healthy && is_plain && self.invariants.violation.is_none()
+        {
+            self.must_commit_beside_sick_server();
+        }
     }
 
     /// What reached a paused server waits for the end of its pause. If the pause were cut short,
     /// newer messages would each bring an older one and every answer would be late.
-    fn let_pauses_end(&mut self) {
+    pub(super) fn let_pauses_end(&mut self) {
         let awake_ms = self.machines.values().map(|machine| machine.paused_until_ms).max();
         self.run_until(awake_ms.unwrap_or(0).max(self.now_ms), |_| false);
     }

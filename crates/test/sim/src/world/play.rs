@@ -127,6 +127,9 @@ impl World {
                 let blocked: Vec<_> = self.network.blocked.iter().copied().collect();
                 self.heal(&blocked);
             }
+            Step::Sicken(id, gray) => self.sicken(*id, *gray),
+            Step::Cure(id) => self.cure(*id),
+            Step::Pause(ms, ids) => ids.iter().for_each(|id| self.pause(*id, *ms)),
             Step::Hold(point) => self.holds.close(*point),
             Step::Release(point) => self.release_holds(*point),
             Step::Transfer { at, target, is_leaving } => {
@@ -153,6 +156,7 @@ impl World {
             }
             Step::Run(ms) => _ = self.run_until(self.now_ms + ms, |_| false),
             Step::RunUntil(condition) => self.wait(|world| world.is(condition))?,
+            Step::Within(ms, condition) => self.wait_for(*ms, |world| world.is(condition))?,
             Step::Expect(condition) if self.is(condition) => {}
             Step::Expect(_) => return Err(format!("it is not so: {}", self.roles())),
         }
@@ -176,8 +180,11 @@ impl World {
     }
 
     fn wait(&mut self, done: impl Fn(&World) -> bool) -> Done {
-        let until_ms = self.now_ms + WAIT_TIMEOUT_TICKS * self.knobs.tick_ms;
-        let is_done = self.run_until(until_ms, done);
+        self.wait_for(WAIT_TIMEOUT_TICKS * self.knobs.tick_ms, done)
+    }
+
+    fn wait_for(&mut self, timeout_ms: i64, done: impl Fn(&World) -> bool) -> Done {
+        let is_done = self.run_until(self.now_ms + timeout_ms, done);
         is_done.then_some(()).ok_or_else(|| format!("never happens: {}", self.roles()))
     }
 

@@ -13,6 +13,9 @@ const EVENTS_MAX: u64 = 400_000;
 /// The most apply calls that a server may need after one input.
 const APPLIES_MAX: usize = 100;
 
+/// How often a write looks whether its disk still hangs.
+const HUNG_DISK_POLL_MS: i64 = 50;
+
 /// A peer's invariants are checked only at every so many events, because that scans its state.
 const EVENTS_PER_SCAN: u64 = 8;
 
@@ -60,6 +63,9 @@ impl World {
             let late_ms = i64::from(matches!(event, Event::Timer(..)));
             return self.schedule(resumes_ms - self.now_ms + late_ms, event);
         }
+        if self.waits_for_hung_disk(&event) {
+            return self.schedule(HUNG_DISK_POLL_MS, event);
+        }
         match event {
             Event::Timer(id, incarnation) => self.timer(id, incarnation),
             Event::Input(id, incarnation, input) => {
@@ -85,6 +91,8 @@ impl World {
             Event::Fault => self.fault(),
             Event::InterruptReconfig => self.interrupt_reconfig(),
             Event::DiskSpaceFreed(id) => self.machine(id).disk.set_free_space(None),
+            Event::Starve(id) => self.starve(id),
+            Event::Cure(id) => self.cure(id),
             Event::Heal(pairs) => self.heal(&pairs),
             Event::Start(id) => self.start(id),
         }

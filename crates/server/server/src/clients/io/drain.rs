@@ -1,4 +1,4 @@
-//! Closes connections in order, for a stop and for `shed_connections`.
+//! Closes connections in order, for a stop, `shed_connections`, a starved follower and a removed observer.
 //!
 //! A draining connection takes no further request, and is closed once those that it has taken are
 //! answered. So a write without an answer was not applied, unless the drain ran out of time.
@@ -97,11 +97,11 @@ impl Drains {
 
 impl IoThread<'_> {
     /// Drains the connections of all clients, and drops `waiting_stop` when they are closed.
-    pub(super) fn drain_all(&mut self, waiting_stop: Sender<()>) {
+    pub(super) fn drain_all(&mut self, waiting_stop: Option<Sender<()>>) {
         let clients = self.conns.values().filter(|conn| conn.lifecycle.is_known_to_core());
         let clients: Vec<ConnId> = clients.map(|conn| conn.id).collect();
         clients.into_iter().for_each(|id| self.drain(id));
-        self.drains.waiting_stop = Some(waiting_stop);
+        self.drains.waiting_stop = waiting_stop.or(self.drains.waiting_stop.take());
     }
 
     pub(super) fn drain(&mut self, id: ConnId) {

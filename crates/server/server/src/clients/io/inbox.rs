@@ -54,7 +54,7 @@ pub(crate) enum IoMessage {
     /// Close one connection once its requests are answered (`shed_connections`).
     Drain(ConnId),
     /// Close all clients' connections once their requests are answered, and then drop the sender.
-    DrainAll(Sender<()>),
+    DrainAll(Option<Sender<()>>),
     /// Close a connection whose watches hold this much memory.
     CloseForWatches { conn: ConnId, bytes: usize },
     /// Close the connections of all clients: there is no leader, or another tree is restored.

@@ -123,6 +123,8 @@ names! {
         ConnectionsNotKeptSnapshot = "connections_not_kept_snapshot",
         ConnectionsNotKeptReconfigured = "connections_not_kept_reconfigured",
         ConnectionsNotKeptSessionMoved = "connections_not_kept_session_moved",
+        GaveWayCount = "gave_way_count",
+        StalledLeadersCount = "stalled_leaders_count",
         RequestThrottleWaitCount = "request_throttle_wait_count",
         LargeRequestsRejected = "large_requests_rejected",
         DigestMismatchesCount = "digest_mismatches_count",

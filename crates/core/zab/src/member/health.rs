@@ -1,0 +1,298 @@
+//! A server that has work and makes no progress gives way, and is the last choice in elections for a
+//! while (`docs/reference/ensembles.md#sick-servers`).
+//!
+//! A follower that is kept waiting accuses its leader, and tells the other voters. A leader that a
+//! quorum accuses is left. A starved server gives way by itself, if a quorum without it is well.
+//!
+//! Invariant: a role is given up here only when a quorum of the other voters has answered, so a
+//! successor can be elected.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use proto::ServerId;
+
+use super::machine::{Member, Role};
+use super::pauses::Pauses;
+use super::{Notice, Output, Sickness};
+use crate::heartbeat::HeartbeatTimer;
+use crate::history::History;
+use crate::wire::{Health, Notification};
+use crate::{Limits, ServerState, election, leader, learner};
+
+/// How long a server that has given way is the last choice. No starved leader hands over meanwhile.
+pub const HOLD_DOWN_MS: i64 = 30_000;
+/// A follower accuses its leader after so many heartbeat timeouts without progress.
+const PATIENCE_TIMEOUTS: i64 = 2;
+/// The patience is doubled at most this many times.
+const DOUBLINGS_MAX: u32 = 8;
+
+/// What a member knows of its own health and that of the other voters.
+#[derive(Debug, Clone)]
+pub(super) struct HealthMonitor {
+    timeout_ms: i64,
+    /// `None` if stall detection is off.
+    timer: Option<HeartbeatTimer>,
+    pauses: Pauses,
+    reports: BTreeMap<ServerId, HealthReport>,
+    /// The leader that this server has left for its silence or its stall, until the next role.
+    left_leader: Option<ServerId>,
+    /// How many leaders in a row this server has left for a stall. All may be that slow, so each
+    /// gets twice the time of the one before.
+    doublings: u32,
+    doubled_ms: i64,
+    last_choice_until_ms: Option<i64>,
+    next_transfer_ms: i64,
+    is_shedding: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct HealthReport {
+    health: Health,
+    at_ms: i64,
+}
+
+impl HealthMonitor {
+    pub(super) fn new(limits: &Limits) -> Self {
+        let timeout_ms = limits.heartbeat_timeout_ms;
+        HealthMonitor {
+            timeout_ms,
+            timer: HeartbeatTimer::start(0, timeout_ms).filter(|_| limits.detects_stalls()),
+            pauses: Pauses::new(timeout_ms),
+            reports: BTreeMap::new(),
+            left_leader: None,
+            doublings: 0,
+            doubled_ms: 0,
+            last_choice_until_ms: None,
+            next_transfer_ms: i64::MIN,
+            is_shedding: false,
+        }
+    }
+
+    pub(super) fn due_ms(&self) -> Option<i64> {
+        self.timer.map(|timer| timer.due_ms())
+    }
+
+    fn is_enabled(&self) -> bool {
+        self.timer.is_some()
+    }
+
+    fn base_patience_ms(&self) -> i64 {
+        self.timeout_ms.saturating_mul(PATIENCE_TIMEOUTS)
+    }
+
+    fn patience_ms(&self) -> i64 {
+        self.base_patience_ms().saturating_mul(1 << self.doublings)
+    }
+
+    /// The reports that are at most `age_ms` old.
+    fn recent(&self, now_ms: i64, age_ms: i64) -> impl Iterator<Item = (ServerId, Health)> {
+        let reports = self.reports.iter().filter(move |(_, it)| now_ms - it.at_ms <= age_ms);
+        reports.map(|(server, report)| (*server, report.health))
+    }
+}
+
+impl Member {
+    /// Whether this server has lately given way.
+    pub fn is_last_choice(&self) -> bool {
+        self.health.last_choice_until_ms.is_some()
+    }
+
+    /// Whether this server's process stands still so often that it would give way.
+    pub fn is_starved(&self) -> bool {
+        self.health.pauses.is_starved()
+    }
+
+    /// What this server tells the other voters.
+    pub(super) fn own_health(&self) -> Option<Health> {
+        self.health.is_enabled().then(|| Health {
+            accused: self.accused(),
+            is_last_choice: self.is_last_choice(),
+            has_pauses: self.health.pauses.are_noticeable(),
+            serves: self.serves(),
+        })
+    }
+
+    fn serves(&self) -> bool {
+        self.leader().is_some_and(|leader| leader.established().is_some())
+            || self.learner().is_some_and(|(learner, _)| learner.serves())
+    }
+
+    /// Only a server that can vote for a successor accuses.
+    fn accused(&self) -> Option<ServerId> {
+        let accused = match self.learner() {
+            Some((learner, leader)) => {
+                (learner.waited_ms() >= self.health.patience_ms()).then_some(leader)
+            }
+            None => self.health.left_leader,
+        };
+        accused.filter(|_| self.is_trusted() && self.quorums.is_voter(self.me))
+    }
+
+    /// Whether a quorum accuses `server` now.
+    pub(super) fn is_rejected(&self, now_ms: i64, server: ServerId) -> bool {
+        let accuses = |voter| {
+            // Accusations are repeated five times in that time.
+            let mut reports = self.health.recent(now_ms, self.health.timeout_ms / 2);
+            reports.any(|(from, health)| from == voter && health.accused == Some(server))
+                || (voter == self.me && self.accused() == Some(server))
+        };
+        self.health.is_enabled()
+            && self.quorums.is_quorum(|voter| voter != server && accuses(voter))
+    }
+
+    pub(super) fn paused(&mut self, now_ms: i64, paused_ms: i64) {
+        self.health.pauses.record(now_ms, paused_ms);
+    }
+
+    /// Takes the health from a voter's notification.
+    pub(super) fn record_health(
+        &mut self,
+        now_ms: i64,
+        from: ServerId,
+        notification: &Notification,
+        history: &dyn History,
+    ) {
+        if !self.health.is_enabled() {
+            return;
+        }
+        match notification.status.as_ref().and_then(|status| status.health) {
+            Some(mut health) => {
+                // It has found nobody better, and votes for the accused again.
+                let is_looking = notification.state == ServerState::Looking;
+                health.accused.take_if(|accused| is_looking && *accused == notification.leader);
+                self.health.reports.insert(from, HealthReport { health, at_ms: now_ms });
+            }
+            None => _ = self.health.reports.remove(&from),
+        }
+        self.review_health(now_ms, history);
+    }
+
+    /// The timer, which runs during a role.
+    pub(super) fn check_health(&mut self, now_ms: i64, history: &dyn History) {
+        let ended = self.health.timer.as_mut().and_then(|timer| timer.expire(now_ms));
+        let Some(interval_ms) = ended else { return };
+        if let Role::Learning { learner, .. } = &mut self.role {
+            learner.count_wait(now_ms, interval_ms);
+        }
+        if self.serves() && now_ms - self.health.doubled_ms > HOLD_DOWN_MS {
+            self.health.doublings = 0;
+        }
+        let is_starved_voter = self.is_starved() && self.quorums.is_voter(self.me);
+        if self.accused().is_some() || is_starved_voter {
+            self.send_status_to_voters(true, history);
+        }
+        self.review_health(now_ms, history);
+    }
+
+    /// Acts on all that is known now.
+    pub(super) fn review_health(&mut self, now_ms: i64, history: &dyn History) {
+        if !self.health.is_enabled() {
+            return;
+        }
+        self.health.pauses.expire(now_ms);
+        self.health.last_choice_until_ms.take_if(|until_ms| *until_ms <= now_ms);
+        // What the role has decided before must not be lost if it ends here.
+        self.collect(now_ms, history);
+        self.leave_rejected_leader(now_ms);
+        self.give_way_if_starved(now_ms, history);
+        let last_choices = self.last_choices(now_ms);
+        if let Role::Leading(leader) = &mut self.role {
+            leader.set_last_choices(last_choices.clone());
+        }
+        self.election.handle(now_ms, election::Input::LastChoices(last_choices));
+    }
+
+    fn leave_rejected_leader(&mut self, now_ms: i64) {
+        if self.is_rejected(now_ms, self.me) {
+            self.give_way(now_ms, Sickness::Rejected);
+            if self.leader().is_some() {
+                self.stop_leading(now_ms, leader::Ended::Rejected);
+            }
+        }
+        if self.learner().is_some_and(|(_, leader)| self.is_rejected(now_ms, leader)) {
+            self.health.doublings = (self.health.doublings + 1).min(DOUBLINGS_MAX);
+            self.health.doubled_ms = now_ms;
+            self.accuse_and_leave(now_ms, learner::Ended::LeaderStalled);
+        }
+    }
+
+    pub(super) fn accuse_and_leave(&mut self, now_ms: i64, why: learner::Ended) {
+        self.health.left_leader = self.learner().map(|(_, leader)| leader);
+        self.stop_following(now_ms, why);
+    }
+
+    /// Ends an accusation when the next role begins. A new connection repeats the last notification,
+    /// which therefore must not be one that accuses.
+    pub(super) fn withdraw_accusation(&mut self, history: &dyn History) {
+        if self.health.left_leader.take().is_some() && self.health.is_enabled() {
+            self.send_status_to_voters(false, history);
+        }
+    }
+
+    fn give_way_if_starved(&mut self, now_ms: i64, history: &dyn History) {
+        let is_outlier = self.is_starved_alone(now_ms);
+        let is_shedding = is_outlier && self.learner().is_some();
+        if is_shedding {
+            self.give_way(now_ms, Sickness::Starved);
+        }
+        if std::mem::replace(&mut self.health.is_shedding, is_shedding) != is_shedding {
+            self.outputs.push_back(Output::Notice(Notice::Shedding(is_shedding)));
+        }
+        let patience_ms = self.health.base_patience_ms();
+        let is_held_down = self.is_last_choice()
+            || self.health.recent(now_ms, patience_ms).any(|(_, health)| health.is_last_choice);
+        if let Role::Leading(leader) = &mut self.role
+            && is_outlier
+            && !is_held_down
+            && now_ms >= self.health.next_transfer_ms
+        {
+            // Clients wait during an attempt, so one that fails is not repeated at once.
+            self.health.next_transfer_ms = now_ms.saturating_add(patience_ms);
+            let transfer = leader::Input::Transfer { target: None, is_leaving: false };
+            leader.handle(now_ms, transfer, history);
+        }
+    }
+
+    fn is_starved_alone(&self, now_ms: i64) -> bool {
+        let others = || self.health.recent(now_ms, self.health.base_patience_ms());
+        let serves = |voter| others().any(|(server, health)| server == voter && health.serves);
+        self.is_starved()
+            && self.serves()
+            && self.quorums.is_voter(self.me)
+            && !others().any(|(_, health)| health.has_pauses)
+            && self.quorums.is_quorum(serves)
+    }
+
+    /// A leader transfer is complete.
+    pub(super) fn handed_over(&mut self, now_ms: i64) {
+        if self.is_starved() {
+            self.give_way(now_ms, Sickness::Starved);
+        }
+    }
+
+    /// A role has ended while its oldest write had waited for the disk for `lag_ms`.
+    pub(super) fn note_disk_lag(&mut self, now_ms: i64, lag_ms: i64) {
+        if lag_ms > self.health.base_patience_ms() {
+            self.give_way(now_ms, Sickness::Disk);
+        }
+    }
+
+    /// Makes this server the last choice, or keeps it so.
+    pub(super) fn give_way(&mut self, now_ms: i64, why: Sickness) {
+        if self.health.is_enabled()
+            && self.health.last_choice_until_ms.replace(now_ms + HOLD_DOWN_MS).is_none()
+        {
+            self.outputs.push_back(Output::Notice(Notice::GaveWay(why)));
+        }
+    }
+
+    /// The servers that have given way or are accused. One accusation is enough here, so that all
+    /// voters rank the candidates alike.
+    pub(super) fn last_choices(&self, now_ms: i64) -> BTreeSet<ServerId> {
+        let own = self.own_health().map(|health| (self.me, health));
+        let named = |(server, health): (ServerId, Health)| {
+            health.accused.into_iter().chain(health.is_last_choice.then_some(server))
+        };
+        self.health.recent(now_ms, HOLD_DOWN_MS).chain(own).flat_map(named).collect()
+    }
+}

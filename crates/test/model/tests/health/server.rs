@@ -1,0 +1,164 @@
+//! The real member with a disk that is either instant or hung.
+
+use std::collections::VecDeque;
+
+use membership::View;
+use proto::{ServerId, Zxid};
+use zab::disk::{DiskCommand, Durable};
+use zab::history::RecordHash;
+use zab::leader::{self, Item, LearnerId};
+use zab::member::{Input, Member, Output, Recovered, Settings};
+use zab::wire::ProposedTxn;
+use zab::{Limits, ReplayLimits, Timeline, learner};
+
+use crate::network::{Id, Network, server_list};
+
+pub const SERVERS: [Id; 3] = [1, 2, 3];
+
+/// What survives a crash.
+#[derive(Clone, Default)]
+pub struct Files {
+    state: Recovered,
+    pub log: Vec<ProposedTxn>,
+}
+
+#[derive(Clone)]
+enum DiskJob {
+    Command(DiskCommand),
+    Drain,
+}
+
+#[derive(Clone)]
+pub struct Server {
+    id: Id,
+    pub member: Member,
+    pub files: Files,
+    /// The last commit of this server as a leader.
+    pub committed: Zxid,
+    timeline: Timeline,
+    jobs: VecDeque<DiskJob>,
+    /// What waits behind a read of the log.
+    unsent: VecDeque<(LearnerId, Item)>,
+}
+
+impl Server {
+    pub fn start(id: Id, files: Files) -> Server {
+        let view = View::new(server_list(&SERVERS, &[], 0), None);
+        let limits = Limits { heartbeat_timeout_ms: 1400, ..Limits::default() };
+        let settings = Settings { limits, ..Settings::default() };
+        let config = view.committed().text().clone();
+        let mut timeline = Timeline::new(Zxid::ZERO, 0, ReplayLimits::default());
+        files.log.iter().for_each(|txn| timeline.append(txn.zxid, 1, RecordHash(0)));
+        Server {
+            id,
+            member: Member::new(ServerId(id), settings, view.quorums(), config),
+            files,
+            committed: Zxid::ZERO,
+            timeline,
+            jobs: [DiskJob::Drain].into(),
+            unsent: VecDeque::new(),
+        }
+    }
+
+    pub fn handle(&mut self, now_ms: i64, input: Input, network: &mut Network) {
+        self.member.handle(now_ms, input, &self.timeline);
+        while let Some(output) = self.member.poll_output() {
+            match output {
+                Output::Notify { to, notification } => network.notify(self.id, to.0, notification),
+                Output::Lead => network.listen(self.id),
+                Output::Follow { leader, backoff_ms } => {
+                    network.follow(self.id, leader.0, now_ms + backoff_ms);
+                }
+                Output::Disk(command) => {
+                    match &command {
+                        DiskCommand::Append(txn) => {
+                            self.timeline.append(txn.zxid, 1, RecordHash(0))
+                        }
+                        DiskCommand::Truncate { to } => self.timeline.truncate(*to),
+                        _ => {}
+                    }
+                    self.jobs.push_back(DiskJob::Command(command));
+                }
+                Output::Drain => {
+                    network.end_role(self.id);
+                    self.unsent.clear();
+                    self.jobs.push_back(DiskJob::Drain);
+                }
+                Output::Leader(leader::Output::ToLearner(link, item)) => match item {
+                    Item::Packet(packet) if !self.unsent.iter().any(|(to, _)| *to == link) => {
+                        network.send_packet(link, packet);
+                    }
+                    item => self.unsent.push_back((link, item)),
+                },
+                Output::Leader(leader::Output::Close(link, _)) => network.close(link),
+                Output::Leader(leader::Output::Commit { upto }) => self.committed = upto,
+                Output::Learner(learner::Output::ToLeader(packet)) => {
+                    network.send_to_leader(self.id, packet);
+                }
+                Output::Learner(learner::Output::Pinged { zxid }) => {
+                    let pong = learner::Input::Pong { zxid, touched: Vec::new().into() };
+                    self.member.handle(now_ms, Input::Learner(pong), &self.timeline);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// The answer that `crates/core/peer` gives in a transfer when it has no request in flight.
+    pub fn transfer_step(&self) -> Option<Input> {
+        match self.member.leader() {
+            Some(leader) => {
+                leader.may_hand_over().then(|| Input::Leader(leader::Input::HandOver(Vec::new())))
+            }
+            None => self
+                .member
+                .is_transferring()
+                .then_some(Input::Learner(learner::Input::TransferReady)),
+        }
+    }
+
+    /// Does all writes, and then all reads.
+    pub fn run_disk(&mut self, now_ms: i64, network: &mut Network) {
+        while let Some(job) = self.jobs.pop_front() {
+            let input = match job {
+                DiskJob::Command(command) => Input::Durable(self.execute(command)),
+                DiskJob::Drain => {
+                    self.files.state.position.last = self.timeline.last();
+                    Input::Drained(self.files.state)
+                }
+            };
+            self.handle(now_ms, input, network);
+        }
+        for (link, item) in std::mem::take(&mut self.unsent) {
+            match item {
+                Item::Packet(packet) => network.send_packet(link, packet),
+                Item::Entries { after, ends } => {
+                    let is_wanted =
+                        |it: &&ProposedTxn| after < it.zxid && Some(&it.zxid) <= ends.last();
+                    network.send_entries(link, self.files.log.iter().filter(is_wanted).cloned());
+                }
+                Item::Snapshot { .. } => panic!("every log is complete"),
+            }
+        }
+    }
+
+    fn execute(&mut self, command: DiskCommand) -> Durable {
+        let durable = match command {
+            DiskCommand::PersistAcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
+            DiskCommand::PersistCurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
+            DiskCommand::Trial => Durable::Trial,
+            DiskCommand::Append(txn) => {
+                let upto = txn.zxid;
+                self.files.log.push(txn);
+                Durable::Log { upto }
+            }
+            DiskCommand::Truncate { to } => {
+                self.files.log.retain(|txn| txn.zxid <= to);
+                Durable::Truncated { to }
+            }
+            _ => panic!("no server is repaired, but got {command:?}"),
+        };
+        self.files.state.note(durable);
+        durable
+    }
+}
