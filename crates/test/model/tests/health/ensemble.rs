@@ -34,11 +34,13 @@ pub struct Ensemble {
 }
 
 impl Ensemble {
-    /// Server 3 leads.
+    /// Server 3 leads, and all have one write.
     pub fn established() -> Ensemble {
         let mut ensemble = Ensemble::default();
         SERVERS.into_iter().for_each(|id| ensemble.start(id));
-        ensemble.run(1000);
+        ensemble.run(900);
+        ensemble.propose();
+        ensemble.step();
         assert_eq!(ensemble.leader().map(|(id, _)| id), Some(3));
         ensemble
     }

@@ -119,10 +119,12 @@ impl System for State {
                 ensemble.propose();
                 ensemble.run(LONG_MS);
                 ensemble.are_disks_stalled = false;
+                ensemble.step();
             }
             Action::PauseAll => {
                 ensemble.propose();
                 ensemble.pause_all(LONG_MS);
+                ensemble.step();
             }
         }
         self.has_cause |= !self.is_healthy(3) || !self.has_healthy_majority();

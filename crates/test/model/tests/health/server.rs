@@ -8,7 +8,7 @@ use zab::disk::{DiskCommand, Durable};
 use zab::history::RecordHash;
 use zab::leader::{self, Item, LearnerId};
 use zab::member::{Input, Member, Output, Recovered, Settings};
-use zab::wire::ProposedTxn;
+use zab::wire::{FromLeader, ProposedTxn};
 use zab::{Limits, ReplayLimits, Timeline, learner};
 
 use crate::network::{Id, Network, server_list};
@@ -36,6 +36,8 @@ pub struct Server {
     /// The last commit of this server as a leader.
     pub committed: Zxid,
     timeline: Timeline,
+    /// The leader's log, until it replaces this one. The only snapshot is the empty one.
+    incoming: Option<Vec<ProposedTxn>>,
     jobs: VecDeque<DiskJob>,
     /// What waits behind a read of the log.
     unsent: VecDeque<(LearnerId, Item)>,
@@ -45,16 +47,15 @@ impl Server {
     pub fn start(id: Id, files: Files) -> Server {
         let view = View::new(server_list(&SERVERS, &[], 0), None);
         let limits = Limits { heartbeat_timeout_ms: 1400, ..Limits::default() };
-        let settings = Settings { limits, ..Settings::default() };
+        let settings = Settings { limits, new_ensemble_id: 1, ..Settings::default() };
         let config = view.committed().text().clone();
-        let mut timeline = Timeline::new(Zxid::ZERO, 0, ReplayLimits::default());
-        files.log.iter().for_each(|txn| timeline.append(txn.zxid, 1, RecordHash(0)));
         Server {
             id,
             member: Member::new(ServerId(id), settings, view.quorums(), config),
+            timeline: timeline_of(&files.log),
             files,
             committed: Zxid::ZERO,
-            timeline,
+            incoming: None,
             jobs: [DiskJob::Drain].into(),
             unsent: VecDeque::new(),
         }
@@ -69,15 +70,9 @@ impl Server {
                 Output::Follow { leader, backoff_ms } => {
                     network.follow(self.id, leader.0, now_ms + backoff_ms);
                 }
-                Output::Disk(command) => {
-                    match &command {
-                        DiskCommand::Append(txn) => {
-                            self.timeline.append(txn.zxid, 1, RecordHash(0))
-                        }
-                        DiskCommand::Truncate { to } => self.timeline.truncate(*to),
-                        _ => {}
-                    }
-                    self.jobs.push_back(DiskJob::Command(command));
+                Output::Disk(command) => self.submit(command),
+                Output::Learner(learner::Output::ReceiveSnapshot { .. }) => {
+                    self.incoming = Some(Vec::new());
                 }
                 Output::Drain => {
                     network.end_role(self.id);
@@ -104,6 +99,16 @@ impl Server {
         }
     }
 
+    fn submit(&mut self, command: DiskCommand) {
+        match (&command, &mut self.incoming) {
+            (DiskCommand::Append(txn), Some(incoming)) => return incoming.push(txn.clone()),
+            (DiskCommand::Append(txn), None) => self.timeline.append(txn.zxid, 1, RecordHash(0)),
+            (DiskCommand::Truncate { to }, _) => self.timeline.truncate(*to),
+            _ => {}
+        }
+        self.jobs.push_back(DiskJob::Command(command));
+    }
+
     /// The answer that `crates/core/peer` gives in a transfer when it has no request in flight.
     pub fn transfer_step(&self) -> Option<Input> {
         match self.member.leader() {
@@ -123,6 +128,7 @@ impl Server {
             let input = match job {
                 DiskJob::Command(command) => Input::Durable(self.execute(command)),
                 DiskJob::Drain => {
+                    self.incoming = None;
                     self.files.state.position.last = self.timeline.last();
                     Input::Drained(self.files.state)
                 }
@@ -137,7 +143,10 @@ impl Server {
                         |it: &&ProposedTxn| after < it.zxid && Some(&it.zxid) <= ends.last();
                     network.send_entries(link, self.files.log.iter().filter(is_wanted).cloned());
                 }
-                Item::Snapshot { .. } => panic!("every log is complete"),
+                Item::Snapshot { .. } => {
+                    network.send_packet(link, FromLeader::Snap { zxid: Zxid::ZERO });
+                    network.send_to_learner(link, learner::Input::SnapshotReceived { digest: 0 });
+                }
             }
         }
     }
@@ -146,6 +155,7 @@ impl Server {
         let durable = match command {
             DiskCommand::PersistAcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
             DiskCommand::PersistCurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
+            DiskCommand::PersistEnsembleId(id) => Durable::EnsembleId(id),
             DiskCommand::Trial => Durable::Trial,
             DiskCommand::Append(txn) => {
                 let upto = txn.zxid;
@@ -156,9 +166,20 @@ impl Server {
                 self.files.log.retain(|txn| txn.zxid <= to);
                 Durable::Truncated { to }
             }
+            DiskCommand::InstallSnapshot { .. } => {
+                self.files.log = self.incoming.take().expect("a snapshot has come");
+                self.timeline = timeline_of(&self.files.log);
+                Durable::Snapshot { upto: self.timeline.last() }
+            }
             _ => panic!("no server is repaired, but got {command:?}"),
         };
         self.files.state.note(durable);
         durable
     }
+}
+
+fn timeline_of(log: &[ProposedTxn]) -> Timeline {
+    let mut timeline = Timeline::new(Zxid::ZERO, 0, ReplayLimits::default());
+    log.iter().for_each(|txn| timeline.append(txn.zxid, 1, RecordHash(0)));
+    timeline
 }
