@@ -168,6 +168,12 @@ const ENSEMBLES: &[Entry] = &[
         "Java waits for `syncLimit`. `oxkeeper.heartbeatTimeoutMs=0` restores that.",
     ),
     (
+        "A sick server gives way",
+        "A leader that [makes no progress](ensembles.md#sick-servers) is replaced within seconds, and a \
+         starved follower refuses clients. Java judges only by `initLimit` and `syncLimit`, as \
+         `oxkeeper.stallDetection=false` does.",
+    ),
+    (
         "A stopping server answers first",
         "It [answers the requests that it has taken](hosts.md#stop) before it closes a connection. \
          Java closes at once, and may still apply those writes.",
