@@ -1,8 +1,9 @@
 //! An ensemble under load while its servers and links fail, again and again.
 //!
 //! Clients work and record the replies ([`crate::history`]). Meanwhile servers are killed, paused,
-//! wiped and cut off, one fault at a time, and a quorum of disks always survives. In the end all
-//! servers must hold the same tree, and the whole history must be consistent. Start at [`run`].
+//! wiped, cut off and slowed down, one fault at a time, and a quorum of disks always survives. In
+//! the end all servers must hold the same tree, and the whole history must be consistent. Start at
+//! [`run`].
 
 use std::collections::BTreeMap;
 use std::thread;
@@ -88,6 +89,32 @@ pub enum Fault {
     DeafLeader,
     /// All traffic to and from one server is delayed.
     Slow,
+    /// Each read, write and sync of the leader's disk is delayed.
+    SlowLeaderDisk,
+    /// Another server's disk is slow.
+    SlowOtherDisk,
+    /// No read, write or sync of the leader's disk returns.
+    HangLeaderDisk,
+    /// Another server's disk hangs.
+    HangOtherDisk,
+    /// The leader runs for a tenth of each second.
+    StarveLeader,
+    /// Another server is starved.
+    StarveOther,
+    /// The leader's connections stall at their first large packet.
+    SmallMtuLeader,
+    /// Another server's links have a small MTU.
+    SmallMtuOther,
+    /// The leader's links lose packets.
+    LossyLeader,
+    /// Another server's links lose packets.
+    LossyOther,
+    /// Another server's outgoing traffic is blocked.
+    MuteOther,
+    /// Another server's incoming traffic is blocked.
+    DeafOther,
+    /// The leader's quorum port is blocked; its election port is not.
+    BlockQuorumPort,
 }
 
 impl Fault {
@@ -107,6 +134,19 @@ impl Fault {
         Fault::MuteLeader,
         Fault::DeafLeader,
         Fault::Slow,
+        Fault::SlowLeaderDisk,
+        Fault::SlowOtherDisk,
+        Fault::HangLeaderDisk,
+        Fault::HangOtherDisk,
+        Fault::StarveLeader,
+        Fault::StarveOther,
+        Fault::SmallMtuLeader,
+        Fault::SmallMtuOther,
+        Fault::LossyLeader,
+        Fault::LossyOther,
+        Fault::MuteOther,
+        Fault::DeafOther,
+        Fault::BlockQuorumPort,
     ];
 }
 
@@ -148,6 +188,7 @@ fn ensemble(options: &Options) -> Result<EnsembleOptions, Error> {
     let ensemble = workload::options(options.voters.iter().copied())
         .observers(options.observers.iter().copied())
         .with_links()
+        .with_disks()
         .alternate_io_threads(Some(options.seed as usize))
         // The server's default, so that heartbeats detect the faults before syncLimit does.
         .property(HEARTBEAT_TIMEOUT, 1400)
@@ -227,6 +268,8 @@ fn inject(ensemble: &mut Ensemble, fault: Fault, leader: MyId, rng: &mut Rng) ->
     let others: Vec<MyId> = ensemble.ids().into_iter().filter(|id| *id != leader).collect();
     let other = others[rng.below(others.len())];
     let short = Duration::from_millis(rng.below(1500) as u64);
+    // A gray fault ends before, while or after the servers react to it.
+    let gray = LONG_PAUSE + 2 * short;
     match fault {
         Fault::KillLeader | Fault::KillOther => {
             ensemble.kill(if fault == Fault::KillLeader { leader } else { other });
@@ -255,18 +298,52 @@ fn inject(ensemble: &mut Ensemble, fault: Fault, leader: MyId, rng: &mut Rng) ->
             ensemble.links().set_around(id, Flow::Cut);
             thread::sleep(short);
         }
-        Fault::MuteLeader | Fault::DeafLeader => {
-            for other in others {
-                let (from, to) =
-                    if fault == Fault::MuteLeader { (leader, other) } else { (other, leader) };
-                ensemble.links().set(from, to, Flow::Silent);
-            }
+        Fault::MuteLeader | Fault::MuteOther => {
+            let id = if fault == Fault::MuteLeader { leader } else { other };
+            ensemble.links().set_from(id, Flow::Silent);
+            thread::sleep(LONG_PAUSE);
+        }
+        Fault::DeafLeader | Fault::DeafOther => {
+            let id = if fault == Fault::DeafLeader { leader } else { other };
+            ensemble.links().set_to(id, Flow::Silent);
             thread::sleep(LONG_PAUSE);
         }
         Fault::Slow => {
             let id = if rng.chance(500) { leader } else { other };
             ensemble.links().set_around(id, Flow::Slow(Duration::from_millis(40)));
             thread::sleep(LONG_PAUSE);
+        }
+        Fault::SlowLeaderDisk | Fault::SlowOtherDisk => {
+            let id = if fault == Fault::SlowLeaderDisk { leader } else { other };
+            ensemble.slow_disk(id, Duration::from_millis(rng.number(&[20, 100, 500])))?;
+            thread::sleep(gray);
+            ensemble.heal_disk(id)?;
+        }
+        Fault::HangLeaderDisk | Fault::HangOtherDisk => {
+            let id = if fault == Fault::HangLeaderDisk { leader } else { other };
+            ensemble.hang_disk(id)?;
+            thread::sleep(gray);
+            ensemble.heal_disk(id)?;
+        }
+        Fault::StarveLeader | Fault::StarveOther => {
+            let id = if fault == Fault::StarveLeader { leader } else { other };
+            ensemble.starve(id);
+            thread::sleep(gray);
+            ensemble.feed(id);
+        }
+        Fault::SmallMtuLeader | Fault::SmallMtuOther => {
+            let id = if fault == Fault::SmallMtuLeader { leader } else { other };
+            ensemble.links().set_around(id, Flow::SmallMtu);
+            thread::sleep(gray);
+        }
+        Fault::LossyLeader | Fault::LossyOther => {
+            let id = if fault == Fault::LossyLeader { leader } else { other };
+            ensemble.links().set_around(id, Flow::Lossy);
+            thread::sleep(gray);
+        }
+        Fault::BlockQuorumPort => {
+            ensemble.links().block_quorum_port(leader);
+            thread::sleep(gray);
         }
     }
     Ok(())

@@ -18,7 +18,7 @@ static int read_number(const char *variable, long long *number) {
     char text[32] = {0};
     int file = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (file < 0) return 0;
-    ssize_t count = read(file, text, sizeof text - 1);
+    ssize_t count = syscall(SYS_read, file, text, sizeof text - 1);
     close(file);
     *number = atoll(text);
     return count > 0;
@@ -32,12 +32,28 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
     return result;
 }
 
-static int exceeds_capacity(int file, size_t count) {
+static int is_on_disk(int file) {
     const char *disk = getenv("FAULT_DISK");
     char link[32], path[PATH_MAX] = {0};
     snprintf(link, sizeof link, "/proc/self/fd/%d", file);
     if (!disk || readlink(link, path, sizeof path - 1) < 0) return 0;
-    if (strncmp(path, disk, strlen(disk)) != 0 || path[strlen(disk)] != '/') return 0;
+    return strncmp(path, disk, strlen(disk)) == 0 && path[strlen(disk)] == '/';
+}
+
+/* Reads the delay again and again, so that a call that hangs returns when the disk recovers. */
+static void wait_for_disk(int file) {
+    const int step_ms = 5;
+    int before = errno;
+    long long delay_ms, waited_ms = 0;
+    if (is_on_disk(file))
+        for (; read_number("FAULT_DELAY", &delay_ms) && waited_ms < delay_ms; waited_ms += step_ms)
+            usleep(step_ms * 1000);
+    errno = before;
+}
+
+static int exceeds_capacity(int file, size_t count) {
+    const char *disk = getenv("FAULT_DISK");
+    if (!is_on_disk(file)) return 0;
     long long capacity;
     struct stat status;
     if (!read_number("FAULT_CAPACITY", &capacity) || fstat(file, &status) != 0) return 0;
@@ -52,16 +68,42 @@ static int exceeds_capacity(int file, size_t count) {
 }
 
 ssize_t write(int file, const void *bytes, size_t count) {
+    wait_for_disk(file);
     if (!exceeds_capacity(file, count)) return syscall(SYS_write, file, bytes, count);
     errno = ENOSPC;
     return -1;
 }
 
+ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t offset) {
+    wait_for_disk(file);
+    return syscall(SYS_pwrite64, file, bytes, count, offset);
+}
+
+ssize_t read(int file, void *bytes, size_t count) {
+    wait_for_disk(file);
+    return syscall(SYS_read, file, bytes, count);
+}
+
+ssize_t pread64(int file, void *bytes, size_t count, off64_t offset) {
+    wait_for_disk(file);
+    return syscall(SYS_pread64, file, bytes, count, offset);
+}
+
+int fsync(int file) {
+    wait_for_disk(file);
+    return syscall(SYS_fsync, file);
+}
+
+int fdatasync(int file) {
+    wait_for_disk(file);
+    return syscall(SYS_fdatasync, file);
+}
+
 int unlink(const char *path) {
     const char *disk = getenv("FAULT_DISK");
     long long is_kept;
-    int is_on_disk = disk && strncmp(path, disk, strlen(disk)) == 0;
-    if (!is_on_disk || !read_number("FAULT_UNLINK", &is_kept))
+    int is_below = disk && strncmp(path, disk, strlen(disk)) == 0;
+    if (!is_below || !read_number("FAULT_UNLINK", &is_kept))
         return syscall(SYS_unlinkat, AT_FDCWD, path, 0);
     errno = EPERM;
     return -1;

@@ -1,10 +1,11 @@
-//! A wall clock that can be stepped and a directory that can be full, without privileges. A library
-//! that is preloaded into the process does both, on Linux.
+//! A wall clock that can be stepped and a directory that can be full or slow, without privileges.
+//! A library that is preloaded into the process does both, on Linux.
 
 use std::fs;
 use std::io;
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use tempfile::TempDir;
 
@@ -30,13 +31,14 @@ impl Faults {
         }
     }
 
-    /// The environment of a process on that machine. `disk` is the directory that can be full, as a
-    /// canonical path.
+    /// The environment of a process on that machine. `disk` is the directory that can be full or
+    /// slow, as a canonical path.
     pub fn variables(&self, disk: Option<&Path>) -> Vec<(&'static str, String)> {
         let mut variables = vec![
             ("LD_PRELOAD", self.file("faults.so")),
             ("FAULT_CLOCK", self.file("clock")),
             ("FAULT_CAPACITY", self.file("capacity")),
+            ("FAULT_DELAY", self.file("delay")),
             ("FAULT_UNLINK", self.file("unlink")),
         ];
         variables.extend(disk.map(|disk| ("FAULT_DISK", disk.display().to_string())));
@@ -57,6 +59,14 @@ impl Faults {
     /// If a file cannot be written.
     pub fn set_capacity(&self, bytes: i64) -> io::Result<()> {
         self.set("capacity", bytes)
+    }
+
+    /// Each read, write and sync below the directory takes this long, also one that has begun.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    pub fn set_delay(&self, delay: Duration) -> io::Result<()> {
+        self.set("delay", i64::try_from(delay.as_millis()).unwrap_or(i64::MAX))
     }
 
     /// From now on, no file below the directory can be removed.

@@ -94,7 +94,13 @@ fn value_before(timeline: &Timeline, zxid: Zxid) -> Option<u64> {
     timeline.range(..zxid).next_back().and_then(|(_, value)| *value)
 }
 
-/// Data is written as decimal digits.
+/// A value as decimal digits. Spaces make some larger than a packet, for links with a small MTU.
+fn data(value: u64) -> String {
+    let width = if value.is_multiple_of(32) { 4000 } else { 0 };
+    format!("{value:<width$}")
+}
+
+/// The inverse of [`data`].
 fn number(data: &[u8]) -> Option<u64> {
-    std::str::from_utf8(data).ok()?.parse().ok()
+    std::str::from_utf8(data).ok()?.trim_end().parse().ok()
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use proto::jute::Reader;
 use proto::{ConnectResponse, OpCode, Zxid};
 
-use super::{Answer, Call, NODES, Node, Operation, number, path};
+use super::{Answer, Call, NODES, Node, Operation, data, number, path};
 use crate::rng::Rng;
 use testkit::client::{Client, Error, Hello, Reply, request};
 
@@ -192,11 +192,11 @@ fn encode((node, call): (Node, Call)) -> (OpCode, Vec<u8>) {
     let path = Some(path.as_str());
     match call {
         Call::Create(value) => {
-            let (data, acl) = (value.to_string(), request::open_acl());
+            let (data, acl) = (data(value), request::open_acl());
             (OpCode::Create, request::create(path, Some(data.as_bytes()), Some(&acl), 0))
         }
         Call::Set(value) => {
-            let data = value.to_string();
+            let data = data(value);
             (OpCode::SetData, request::set_data(path, Some(data.as_bytes()), -1))
         }
         Call::Delete => (OpCode::Delete, request::path_version(path, -1)),

@@ -22,7 +22,23 @@ fn histories_stay_consistent_through_every_fault() {
         rounds: number("OXKEEPER_FAULTS_ROUNDS", defaults.rounds as u64) as usize,
         ..defaults
     };
-    let report = run(&options, |line| println!("{line}")).unwrap();
+    assert_consistent(&options);
+}
+
+/// The default rounds of the test above end before the gray faults.
+#[test]
+fn histories_stay_consistent_under_a_gray_leader() {
+    let faults = vec![
+        Fault::HangLeaderDisk,
+        Fault::StarveLeader,
+        Fault::SmallMtuLeader,
+        Fault::BlockQuorumPort,
+    ];
+    assert_consistent(&Options { rounds: faults.len(), faults, ..Options::default() });
+}
+
+fn assert_consistent(options: &Options) {
+    let report = run(options, |line| println!("{line}")).unwrap();
     println!("{report:#?}");
     let workload = report.workload;
     assert!(workload.findings.is_empty(), "seed {}: {:#?}", options.seed, workload.findings);

@@ -4,7 +4,8 @@
 //! announces where to connect back; that address is replaced by the proxy's too, or the others
 //! would go around it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, Read as _, Write as _};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -23,6 +24,11 @@ pub enum Flow {
     Open,
     /// Each chunk is delayed by this long.
     Slow(Duration),
+    /// Some chunks are late, as when TCP has to send a lost packet again.
+    Lossy,
+    /// Small chunks arrive. The first large one, and all behind it on its connection, wait until
+    /// the flow changes.
+    SmallMtu,
     /// They wait until the flow changes; connections stay open.
     Silent,
     /// Connections are closed, and new ones too.
@@ -30,9 +36,23 @@ pub enum Flow {
 }
 
 const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
+/// The largest chunk that passes [`Flow::SmallMtu`].
+const SMALL_MTU_BYTES: usize = 1200;
+/// [`Flow::Lossy`] loses one in so many transmissions.
+const LOSS_ONE_IN: u64 = 10;
+/// Linux's least retransmission timeout. It doubles with each loss of the same packet.
+const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// Sender and receiver.
 type Direction = (MyId, MyId);
+
+/// One direction of a connection.
+#[derive(Debug, Clone, Copy)]
+struct Lane {
+    way: Direction,
+    /// Whose quorum port the connection was made to; `None` for an election port.
+    quorum_port: Option<MyId>,
+}
 
 /// All links of an ensemble.
 #[derive(Debug)]
@@ -52,6 +72,7 @@ struct Proxy {
 struct State {
     is_over: bool,
     flows: BTreeMap<Direction, Flow>,
+    blocked_quorum_ports: BTreeSet<MyId>,
     /// Open connections by number, with their direction.
     open: BTreeMap<u64, (Direction, TcpStream, TcpStream)>,
     last_number: u64,
@@ -75,8 +96,9 @@ impl Links {
         let proxy = Arc::new(Proxy::default());
         for (way, quorum, real_quorum, election, real_election) in doors {
             let (from, to) = way;
-            listen(&proxy, way, quorum, real_quorum, None);
-            listen(&proxy, way, election, real_election, Some(addrs[&(to, from)].1));
+            listen(&proxy, Lane { way, quorum_port: Some(to) }, quorum, real_quorum, None);
+            let back = addrs[&(to, from)].1;
+            listen(&proxy, Lane { way, quorum_port: None }, election, real_election, Some(back));
         }
         Ok(Links { proxy, addrs })
     }
@@ -98,14 +120,35 @@ impl Links {
 
     /// Changes both directions between a server and all others.
     pub fn set_around(&self, id: MyId, flow: Flow) {
-        for (from, to) in self.addrs.keys().filter(|(from, to)| *from == id || *to == id) {
-            self.set(*from, *to, flow);
+        self.set_from(id, flow);
+        self.set_to(id, flow);
+    }
+
+    /// Changes what happens to the bytes that a server sends.
+    pub fn set_from(&self, id: MyId, flow: Flow) {
+        for (_, to) in self.addrs.keys().filter(|(from, _)| *from == id) {
+            self.set(id, *to, flow);
         }
+    }
+
+    /// Changes what happens to the bytes that are sent to a server.
+    pub fn set_to(&self, id: MyId, flow: Flow) {
+        for (from, _) in self.addrs.keys().filter(|(_, to)| *to == id) {
+            self.set(*from, id, flow);
+        }
+    }
+
+    /// Silences the connections to a server's quorum port: it can vote and follow, but not lead.
+    /// Unlike a firewall, the proxy still accepts new connections.
+    pub fn block_quorum_port(&self, id: MyId) {
+        self.proxy.lock().blocked_quorum_ports.insert(id);
     }
 
     /// Opens everything.
     pub fn heal(&self) {
-        self.proxy.lock().flows.clear();
+        let mut state = self.proxy.lock();
+        state.flows.clear();
+        state.blocked_quorum_ports.clear();
         self.proxy.changed.notify_all();
     }
 }
@@ -126,8 +169,10 @@ impl Drop for Links {
 }
 
 impl State {
-    fn flow(&self, way: Direction) -> Flow {
-        self.flows.get(&way).copied().unwrap_or(Flow::Open)
+    fn flow(&self, lane: Lane) -> Flow {
+        let flow = self.flows.get(&lane.way).copied().unwrap_or(Flow::Open);
+        let is_blocked = lane.quorum_port.is_some_and(|id| self.blocked_quorum_ports.contains(&id));
+        if is_blocked && flow != Flow::Cut { Flow::Silent } else { flow }
     }
 
     fn close(&mut self, is_meant: impl Fn(Direction) -> bool) {
@@ -143,15 +188,16 @@ impl Proxy {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits until bytes may go on; false when the connection is to be closed.
-    fn pass(&self, way: Direction) -> bool {
+    /// Waits until so many bytes may go on; false when the connection is to be closed.
+    fn pass(&self, lane: Lane, bytes: usize) -> bool {
         let mut state = self.lock();
         loop {
-            match state.flow(way) {
+            match state.flow(lane) {
                 _ if state.is_over => return false,
                 Flow::Open => return true,
                 Flow::Cut => return false,
-                Flow::Silent => {
+                Flow::SmallMtu if bytes <= SMALL_MTU_BYTES => return true,
+                Flow::Silent | Flow::SmallMtu => {
                     state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
                 }
                 Flow::Slow(delay) => {
@@ -159,14 +205,26 @@ impl Proxy {
                     thread::sleep(delay);
                     return true;
                 }
+                Flow::Lossy => {
+                    drop(state);
+                    thread::sleep(retransmission_delay());
+                    return true;
+                }
             }
         }
     }
 }
 
+/// Mostly zero. A packet is lost four times at most, so that a stall does not outlast a test.
+fn retransmission_delay() -> Duration {
+    // Each `RandomState` has other keys.
+    let is_lost = || RandomState::new().hash_one(()).is_multiple_of(LOSS_ONE_IN);
+    (0..4).take_while(|_| is_lost()).map(|losses| RETRANSMISSION_TIMEOUT * (1 << losses)).sum()
+}
+
 fn listen(
     proxy: &Arc<Proxy>,
-    way: Direction,
+    lane: Lane,
     listener: TcpListener,
     target: SocketAddr,
     back: Option<SocketAddr>,
@@ -179,7 +237,7 @@ fn listen(
             }
             let proxy = proxy.clone();
             // A failure just breaks the link: the servers notice, so it needs no report.
-            thread::spawn(move || link(&proxy, way, near, target, back));
+            thread::spawn(move || link(&proxy, lane, near, target, back));
         }
     });
 }
@@ -187,12 +245,12 @@ fn listen(
 /// Carries one connection until either side ends it.
 fn link(
     proxy: &Arc<Proxy>,
-    way: Direction,
+    lane: Lane,
     mut near: TcpStream,
     target: SocketAddr,
     back: Option<SocketAddr>,
 ) -> io::Result<()> {
-    if !proxy.pass(way) {
+    if !proxy.pass(lane, 0) {
         return Ok(());
     }
     let mut far = connect(target)?;
@@ -202,20 +260,21 @@ fn link(
         let mut state = proxy.lock();
         state.last_number += 1;
         let number = state.last_number;
-        state.open.insert(number, (way, near.try_clone()?, far.try_clone()?));
+        state.open.insert(number, (lane.way, near.try_clone()?, far.try_clone()?));
         number
     };
     let (mut from_far, mut to_near) = (far.try_clone()?, near.try_clone()?);
     let answers = proxy.clone();
+    let (from, to) = lane.way;
     let backwards = thread::spawn(move || {
-        pump(&answers, (way.1, way.0), &mut from_far, &mut to_near);
+        pump(&answers, Lane { way: (to, from), ..lane }, &mut from_far, &mut to_near);
     });
     let greeted = match back {
         Some(back) => greet(&mut near, &mut far, back),
         None => Ok(()),
     };
     if greeted.is_ok() {
-        pump(proxy, way, &mut near, &mut far);
+        pump(proxy, lane, &mut near, &mut far);
     }
     shut(&near);
     shut(&far);
@@ -258,10 +317,10 @@ fn greet(near: &mut TcpStream, far: &mut TcpStream, back: SocketAddr) -> io::Res
     }
 }
 
-fn pump(proxy: &Proxy, way: Direction, from: &mut TcpStream, to: &mut TcpStream) {
+fn pump(proxy: &Proxy, lane: Lane, from: &mut TcpStream, to: &mut TcpStream) {
     let mut piece = vec![0; 1 << 16];
     while let Ok(count) = from.read(&mut piece) {
-        if !proxy.pass(way) || count == 0 || to.write_all(&piece[..count]).is_err() {
+        if !proxy.pass(lane, count) || count == 0 || to.write_all(&piece[..count]).is_err() {
             break;
         }
     }

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::{Description, Error, MyId};
+use crate::faults::Faults;
 use crate::java::ServerKind;
-use crate::process::{ServerProcess, four_letter_word, free_port, loopback};
+use crate::process::{ServerProcess, Starvation, four_letter_word, free_port, loopback};
 
 /// The mode that a server reports (`srvr`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,8 +55,10 @@ pub(super) struct Member {
     pub(super) quorum: SocketAddr,
     pub(super) election: SocketAddr,
     pub(super) data_dir: PathBuf,
+    pub(super) disk: Option<Faults>,
     pub(super) server: Option<ServerProcess>,
     pub(super) is_paused: bool,
+    pub(super) starvation: Option<Starvation>,
     /// What servers that are gone have printed.
     past_output: String,
 }
@@ -77,8 +80,10 @@ impl Member {
             quorum: SocketAddr::new(peer_host, free_port()?),
             election: SocketAddr::new(peer_host, free_port()?),
             data_dir: folder.join(format!("server-{id}")),
+            disk: None,
             server: None,
             is_paused: false,
+            starvation: None,
             past_output: String::new(),
         };
         member.make_data_dir()?;
@@ -89,6 +94,14 @@ impl Member {
         let error = |source| Error::File { path: self.data_dir.clone(), source };
         fs::create_dir_all(&self.data_dir).map_err(error)?;
         fs::write(self.data_dir.join("myid"), format!("{}\n", self.id)).map_err(error)
+    }
+
+    pub(super) fn add_disk(&mut self) -> Result<(), Error> {
+        let error = |source| Error::File { path: self.data_dir.clone(), source };
+        self.disk = Some(Faults::new().map_err(error)?);
+        // The preloaded library compares it with the paths of open files.
+        self.data_dir = self.data_dir.canonicalize().map_err(error)?;
+        Ok(())
     }
 
     pub(super) fn wipe(&self) -> Result<(), Error> {
@@ -109,6 +122,7 @@ impl Member {
 
     /// Stops the server with `end`, and keeps what it printed.
     pub(super) fn end(&mut self, end: impl FnOnce(&mut ServerProcess)) {
+        self.starvation = None;
         if let Some(mut server) = self.server.take() {
             end(&mut server);
             server.kill();

@@ -73,6 +73,7 @@ pub struct EnsembleOptions {
     members: Vec<Description>,
     server: ServerOptions,
     has_links: bool,
+    has_disks: bool,
     peer_host: IpAddr,
     founders: Option<MyId>,
     io_thread_index: Option<usize>,
@@ -101,6 +102,7 @@ impl EnsembleOptions {
             members: Vec::new(),
             server,
             has_links: false,
+            has_disks: false,
             peer_host: Ipv4Addr::LOCALHOST.into(),
             founders: None,
             io_thread_index: Some(io_threads::index_of_test()),
@@ -186,6 +188,13 @@ impl EnsembleOptions {
     #[must_use]
     pub fn with_links(mut self) -> Self {
         self.has_links = true;
+        self
+    }
+
+    /// Members have disks that can be slow or hang, see [`Ensemble::slow_disk`]. It needs `cc`.
+    #[must_use]
+    pub fn with_disks(mut self) -> Self {
+        self.has_disks = true;
         self
     }
 

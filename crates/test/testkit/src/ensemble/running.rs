@@ -15,7 +15,7 @@ use crate::io_threads;
 use crate::java::{ServerKind, ServerOptions};
 use crate::poll;
 use crate::probe;
-use crate::process::{ProcessUsage, Readiness};
+use crate::process::{ProcessUsage, Readiness, ServerProcess};
 
 /// How long anything may take that must come true, on a slow and busy machine.
 pub const TIMEOUT: Duration = Duration::from_secs(90);
@@ -45,10 +45,13 @@ impl Ensemble {
             .prefix("ensemble-")
             .tempdir()
             .map_err(|source| Error::File { path: std::env::temp_dir(), source })?;
-        let members = (1..)
+        let mut members = (1..)
             .zip(&options.members)
             .map(|(id, description)| Member::new(id, description, options.peer_host, folder.path()))
             .collect::<Result<Vec<_>, _>>()?;
+        if options.has_disks {
+            members.iter_mut().try_for_each(Member::add_disk)?;
+        }
         let links = if options.has_links {
             Some(Links::new(members.iter().map(|m| (m.id, m.quorum, m.election)))?)
         } else {
@@ -196,6 +199,11 @@ impl Ensemble {
         if let Some(index) = self.io_thread_index {
             options = options.io_threads(io_threads::alternate(index + usize::from(id)));
         }
+        if let Some(disk) = &me.disk {
+            for (name, value) in disk.variables(Some(&me.data_dir)) {
+                options = options.env(name, value);
+            }
+        }
         if me.is_observer {
             options = options.config("peerType", "observer");
         }
@@ -256,12 +264,52 @@ impl Ensemble {
         Ok(())
     }
 
+    /// Lets a member's process run for a tenth of each second, until [`Ensemble::feed`] or its end.
+    pub fn starve(&mut self, id: MyId) {
+        self.feed(id);
+        let member = self.member_mut(id);
+        member.starvation = member.server.as_ref().and_then(ServerProcess::starve);
+    }
+
+    /// Lets a starved member run all the time again.
+    pub fn feed(&mut self, id: MyId) {
+        self.member_mut(id).starvation = None;
+    }
+
+    /// Each read, write and sync of a member's data takes this long, also after a restart.
+    ///
+    /// # Errors
+    /// [`Error::File`].
+    ///
+    /// # Panics
+    /// When the ensemble was not made with [`EnsembleOptions::with_disks`].
+    pub fn slow_disk(&self, id: MyId, delay: Duration) -> Result<(), Error> {
+        let member = self.member(id);
+        let disk = member.disk.as_ref().expect("the ensemble was made with disks");
+        disk.set_delay(delay)
+            .map_err(|source| Error::File { path: member.data_dir.clone(), source })
+    }
+
+    /// No read, write or sync of a member's data returns until [`Ensemble::heal_disk`].
+    ///
+    /// # Errors
+    /// As [`Ensemble::slow_disk`].
+    pub fn hang_disk(&self, id: MyId) -> Result<(), Error> {
+        self.slow_disk(id, Duration::MAX)
+    }
+
+    /// A slow or hung disk works again.
+    ///
+    /// # Errors
+    /// As [`Ensemble::slow_disk`].
+    pub fn heal_disk(&self, id: MyId) -> Result<(), Error> {
+        self.slow_disk(id, Duration::ZERO)
+    }
+
     /// Fills a member's disk, or makes room again; see [`ServerProcess::set_disk_space`].
     ///
     /// # Errors
     /// [`Error::Process`].
-    ///
-    /// [`ServerProcess::set_disk_space`]: crate::process::ServerProcess::set_disk_space
     pub fn set_disk_space(&self, id: MyId, has_space: bool) -> Result<(), Error> {
         self.limit_files(id, (!has_space).then_some(0))
     }

@@ -5,6 +5,7 @@
 
 mod ports;
 mod ready;
+mod starvation;
 mod usage;
 
 use std::ffi::OsString;
@@ -22,6 +23,7 @@ use tempfile::TempDir;
 
 pub use ports::{free_listener, free_port};
 pub use ready::Readiness;
+pub use starvation::Starvation;
 pub use usage::ProcessUsage;
 
 /// What can go wrong with a server under test.
@@ -211,6 +213,11 @@ impl ServerProcess {
             thread::sleep(Duration::from_millis(1));
         }
         Ok(())
+    }
+
+    /// Lets the process run for a tenth of each second; `None` when it does not run.
+    pub fn starve(&self) -> Option<Starvation> {
+        Pid::from_raw(self.pid()? as i32).map(Starvation::begin)
     }
 
     /// Whether the process may write. Without space it finds every disk full, as far as it writes
