@@ -39,10 +39,10 @@ pub(super) struct Channel {
 }
 
 impl Channel {
-    pub(super) fn connect(server: SocketAddr, method: &str) -> Result<Self> {
+    pub(super) fn connect(server: SocketAddr, method: &str, timeout: Duration) -> Result<Self> {
         let socket = TcpStream::connect(server)?;
         socket.set_nodelay(true)?;
-        socket.set_read_timeout(Some(Duration::from_secs(10)))?;
+        socket.set_read_timeout(Some(timeout))?;
         let mut headers = INDEXED_HEADERS[..2].to_vec();
         for (name, value) in [
             (":path", method),

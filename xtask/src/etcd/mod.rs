@@ -19,6 +19,7 @@ use self::grpc::{Channel, put_bytes};
 
 pub const KEYS: usize = 1000;
 const START_TIMEOUT: Duration = Duration::from_secs(30);
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// The field `serializable = 7` of a range request, set to true.
 const SERIALIZABLE: [u8; 2] = [7 << 3, 1];
 const KEYS_ONLY: [u8; 2] = [8 << 3, 1];
@@ -71,27 +72,18 @@ impl Etcd {
         let mut etcd = Etcd { name, servers: Vec::new(), dir: tempfile::tempdir()? };
         let peers =
             (0..members).map(|_| free_port().map(loopback)).collect::<Result<Vec<_>, _>>()?;
-        let members = Vec::from_iter(
-            peers.iter().enumerate().map(|(at, peer)| format!("{at}=http://{peer}")),
-        )
-        .join(",");
-        for (at, peer) in peers.into_iter().enumerate() {
+        for at in 0..peers.len() {
             let client = loopback(free_port()?);
             let child = Command::new(program)
                 .current_dir(etcd.dir.path())
-                .args([format!("--name={at}"), format!("--initial-cluster={members}")])
-                .arg(format!("--listen-peer-urls=http://{peer}"))
-                .arg(format!("--initial-advertise-peer-urls=http://{peer}"))
-                .arg(format!("--listen-client-urls=http://{client}"))
-                .arg(format!("--advertise-client-urls=http://{client}"))
+                .args(arguments(at, &peers, client))
                 .stderr(File::create(etcd.dir.path().join(format!("{at}.log")))?)
                 .spawn()?;
             etcd.servers.push((child, client));
         }
-        let mut channel = Channel::connect(etcd.find(true)?, Call::Set.method())?;
+        let mut writer = Writer::connect(etcd.find(true)?, CALL_TIMEOUT)?;
         for key in 0..KEYS {
-            channel.call(&put(key, size));
-            while channel.exchange(1)?.is_empty() {}
+            writer.put(key, size)?;
         }
         Ok(etcd)
     }
@@ -144,7 +136,37 @@ impl Drop for Etcd {
     }
 }
 
-fn has_role(server: SocketAddr, is_leader: bool) -> Result<bool> {
+/// A connection with one put in flight.
+pub struct Writer(Channel);
+
+impl Writer {
+    pub fn connect(server: SocketAddr, timeout: Duration) -> Result<Self> {
+        Channel::connect(server, Call::Set.method(), timeout).map(Writer)
+    }
+
+    pub fn put(&mut self, key: usize, size: usize) -> Result<()> {
+        self.0.call(&put(key, size));
+        while self.0.exchange(1)?.is_empty() {}
+        Ok(())
+    }
+}
+
+/// The command line of the member at this index of `peers`.
+pub fn arguments(member: usize, peers: &[SocketAddr], client: SocketAddr) -> Vec<String> {
+    let members = peers.iter().enumerate().map(|(at, peer)| format!("{at}=http://{peer}"));
+    let peer = peers[member];
+    vec![
+        format!("--name={member}"),
+        format!("--initial-cluster={}", Vec::from_iter(members).join(",")),
+        format!("--listen-peer-urls=http://{peer}"),
+        format!("--initial-advertise-peer-urls=http://{peer}"),
+        format!("--listen-client-urls=http://{client}"),
+        format!("--advertise-client-urls=http://{client}"),
+    ]
+}
+
+/// Whether the server has a leader, and is or is not that one itself.
+pub fn has_role(server: SocketAddr, is_leader: bool) -> Result<bool> {
     let response = testkit::http::open(server, "/metrics", &[], Some(Duration::from_secs(2)))?;
     let metrics = std::io::read_to_string(response.body)?;
     Ok(metrics.contains("\netcd_server_has_leader 1")
@@ -203,7 +225,7 @@ fn keep_busy(
     let mut requests =
         (connection..).step_by(load.connections).map(|it| call.request(it, load.size));
     let reply_min_bytes = if matches!(call, Call::Get { .. }) { load.size } else { 1 };
-    let mut channel = Channel::connect(server, call.method())?;
+    let mut channel = Channel::connect(server, call.method(), CALL_TIMEOUT)?;
     let (mut sent, mut latencies) = (BTreeMap::new(), Histogram::default());
     let mut now = Instant::now();
     while now < start + load.duration {

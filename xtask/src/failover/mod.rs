@@ -3,6 +3,7 @@
 
 mod benchmark;
 mod clients;
+pub mod gray;
 pub mod idle_sessions;
 mod program;
 mod rounds;
@@ -34,17 +35,29 @@ pub struct Args {
     /// Spread this many idle sessions, with 10 watches each, over the survivors.
     #[arg(long, default_value_t = 0, requires = "benchmark")]
     sessions: usize,
+    /// Measure how long writes stall under a leader that is alive but useless. It needs root.
+    #[arg(long, requires = "benchmark", conflicts_with_all = ["rounds", "sessions"])]
+    gray: bool,
+    /// Whose servers --gray measures.
+    #[arg(long, value_delimiter = ',', default_value = "ox,java,etcd", requires = "gray")]
+    sides: Vec<gray::Side>,
+    /// Replace these columns in docs/development/benchmarks/failover.md.
+    #[arg(long, requires = "gray")]
+    record: bool,
 }
 
 /// Exit code 1 when a client notices a failover, or misses it with `oxkeeper.keepClients=false`.
 pub fn run(args: &Args) -> Result<ExitCode> {
     let setup = workspace_root().join("interop/setup.sh");
-    let status =
-        Command::new(&setup).args(["java", "kazoo", "failover"]).stdout(std::io::stderr()).status();
+    let peers =
+        if args.gray { gray::peers(&args.sides) } else { vec!["java", "kazoo", "failover"] };
+    let status = Command::new(&setup).args(peers).stdout(std::io::stderr()).status();
     if !status.with_context(|| format!("cannot run {}", setup.display()))?.success() {
         return Ok(ExitCode::from(PEER_MISSING));
     }
-    if args.benchmark {
+    if args.gray {
+        gray::run(&args.sides, args.record)?
+    } else if args.benchmark {
         benchmark::run(args.rounds.unwrap_or(20), args.sessions)?
     } else {
         rounds::run(args.rounds.unwrap_or(200), args.heartbeat_timeout_ms)?

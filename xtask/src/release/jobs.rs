@@ -254,6 +254,7 @@ fn benchmarks() -> Vec<Job> {
             .figure("Failover pause of Java, ms", r"\| Java \| (\d+)"),
         failover("bench-sessions", "failover --benchmark --sessions 20000")
             .shown(FAILOVER, "The leader is killed, with 20,000 sessions"),
+        failover("bench-gray", "failover --benchmark --gray --record").reads("xtask/src/etcd"),
         xtask("bench-transfer", "transfer", "xtask/src/transfer.rs").shown(FAILOVER, "The leader hands over"),
         xtask("bench-backup", "bench-backup", "xtask/src/backup.rs").shown(FEATURES, "Backups and feeds"),
         xtask("bench-console", "bench-console", "xtask/src/console.rs xtask/src/backup.rs").shown(FEATURES, "Console"),

@@ -9,6 +9,7 @@ use anyhow::{Context, Result};
 use super::jobs::{self, Job, Tier};
 use super::quotes;
 use super::results::{self, Record, Results, Status};
+use crate::failover::gray;
 
 pub(super) const RESULTS: &str = "docs/development/test-results.md";
 pub(super) const FAILOVER: &str = "docs/development/benchmarks/failover.md";
@@ -62,6 +63,9 @@ fn pages(root: &Path) -> Result<Vec<(&'static str, String)>> {
     ];
     for (name, text) in &mut pages {
         text.extend(jobs.iter().filter_map(|job| section(name, job, results.get(&job.name))));
+        if *name == FAILOVER {
+            *text += &gray::table::section(root)?;
+        }
     }
     for name in QUOTING {
         let text =
