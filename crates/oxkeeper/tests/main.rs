@@ -16,5 +16,6 @@ mod java_command_line;
 mod members;
 mod program;
 mod scripts;
+mod starved;
 mod stop;
 mod systemd;

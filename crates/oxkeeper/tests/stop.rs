@@ -1,4 +1,4 @@
-//! A stop, and `shed_connections`, answer every write that the server has taken.
+//! A stop, `shed_connections` and `member remove` answer every write that the server has taken.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -9,7 +9,7 @@ use testkit::client::{Client, Hello, request};
 use testkit::poll::eventually;
 use testkit::process::loopback;
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, SUPER};
 
 fn send_write(client: &mut Client) -> bool {
     client.send(OpCode::SetData, &request::set_data(Some("/n"), Some(b"x"), -1)).is_ok()
@@ -88,6 +88,22 @@ fn a_write_without_an_answer_was_not_applied() {
         cluster.launch(id, 3);
         cluster.settle(id);
     }
+}
+
+#[test]
+fn a_removed_member_answers_its_writes() {
+    let mut cluster = Cluster::start(true);
+    cluster.client(1).create("/n", b"", 0).unwrap();
+    cluster.launch(4, 4);
+    cluster.json(1, &["add", &cluster.line(4), "--observer", SUPER]);
+    cluster.settle(1);
+    check_answers(&mut cluster, 4, |cluster| drop(cluster.json(1, &["remove", "4", SUPER])));
+    cluster.stop(4, Signal::TERM);
+    let leader = cluster.leader(1);
+    check_answers(&mut cluster, leader, |cluster| {
+        cluster.json(leader % 3 + 1, &["remove", &leader.to_string(), SUPER]);
+        cluster.stop(leader, Signal::TERM);
+    });
 }
 
 #[test]
