@@ -4,7 +4,7 @@
 //! was itself stalled has not read what came meanwhile, and its stall counts as one interval.
 
 /// Heartbeats sent within one timeout.
-const BEATS_PER_TIMEOUT: i64 = 10;
+pub(crate) const BEATS_PER_TIMEOUT: i64 = 10;
 
 /// When this server sends its next heartbeat.
 #[derive(Debug, Clone, Copy)]

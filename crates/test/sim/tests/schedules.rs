@@ -125,7 +125,9 @@ schedules! {
     expiry_slow_election
     expiry_slow_reconnect
     gray_blocked_port
+    gray_deaf_leader
     gray_detection_off
+    gray_frozen_follower
     gray_hung_leader
     gray_needed_last_choice
     gray_new_leader

@@ -51,10 +51,28 @@ impl Leader {
         }
         let listens = |peer: &Peer| peer.stage == Stage::Serving && peer.detector.is_some();
         for learner in self.learners(listens) {
-            let is_unheard = self.limits.detects_stalls() && self.peers[&learner].is_silent();
-            let heartbeat = if is_unheard { FromLeader::Unheard } else { FromLeader::Heartbeat };
-            self.send_packet(learner, heartbeat);
+            self.send_packet(learner, self.heartbeat_for(&self.peers[&learner]));
         }
+    }
+
+    fn heartbeat_for(&self, peer: &Peer) -> FromLeader {
+        let acked = peer.counted_as().and_then(|server| self.acked.get(&server));
+        if !self.limits.detects_stalls() {
+            FromLeader::Heartbeat
+        } else if peer.is_silent() {
+            FromLeader::Unheard
+        } else if self.outstanding.front().is_some_and(|oldest| Some(&oldest.zxid) <= acked) {
+            FromLeader::Uncommitted
+        } else {
+            FromLeader::Heartbeat
+        }
+    }
+
+    /// Whether the followers whose heartbeats have stopped are a quorum by themselves.
+    pub(crate) fn has_silent_quorum(&self) -> bool {
+        self.quorums.is_quorum(|server| {
+            self.peers.values().any(|peer| peer.counted_as() == Some(server) && peer.is_silent())
+        })
     }
 
     /// Whether the heartbeats of a learner have stopped.

@@ -231,12 +231,13 @@ impl Learner {
             Input::LeaderIsDown(_) => self.down_since_ms = None,
             // A heartbeat shows that the leader runs, not that it makes progress: it does not reset
             // syncLimit.
-            Input::Packet(FromLeader::Heartbeat) => self.heartbeat_arrived(now_ms, true),
-            Input::Packet(FromLeader::Unheard) => self.heartbeat_arrived(now_ms, false),
+            Input::Packet(
+                heartbeat @ (FromLeader::Heartbeat | FromLeader::Unheard | FromLeader::Uncommitted),
+            ) => self.heartbeat_arrived(now_ms, &heartbeat),
             Input::Packet(packet) => {
                 self.last_heard_ms = now_ms;
                 self.packet_arrived(now_ms);
-                self.note_progress(now_ms, &packet);
+                self.note_progress(&packet);
                 if let Err(misbehaved) = self.receive(packet) {
                     self.end(Ended::Misbehaved(misbehaved));
                 } else if self.kind == Kind::Observer
@@ -248,7 +249,9 @@ impl Learner {
             Input::TransferProgress => {
                 self.last_heard_ms = now_ms;
                 self.packet_arrived(now_ms);
-                self.wait.progressed();
+                if !self.serves() {
+                    self.wait.progressed();
+                }
             }
             Input::SnapshotReceived { digest } => {
                 self.last_heard_ms = now_ms;
@@ -335,10 +338,11 @@ impl Learner {
         }
     }
 
-    fn heartbeat_arrived(&mut self, now_ms: i64, is_heard: bool) {
+    fn heartbeat_arrived(&mut self, now_ms: i64, heartbeat: &FromLeader) {
         self.packet_arrived(now_ms);
+        self.count_commit_wait(now_ms, *heartbeat == FromLeader::Uncommitted);
         let Some(Heartbeats { unheard_ms, .. }) = &mut self.heartbeats else { return };
-        if is_heard {
+        if *heartbeat != FromLeader::Unheard {
             *unheard_ms = None;
         } else if self.limits.detects_stalls() {
             unheard_ms.get_or_insert(0);

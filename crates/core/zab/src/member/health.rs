@@ -36,6 +36,11 @@ pub(super) struct HealthMonitor {
     reports: BTreeMap<ServerId, HealthReport>,
     /// The leader that this server has left for its silence or its stall, until the next role.
     left_leader: Option<ServerId>,
+    /// The leader that has not heard this server, and until when it stays accused. A large request can
+    /// block the link of one follower after the other, and each connects again meanwhile.
+    deaf_leader: Option<(ServerId, i64)>,
+    /// The accusation and the last choice that the other voters know of.
+    announced: (Option<ServerId>, bool),
     /// How many leaders in a row this server has left for a stall. All may be that slow, so each
     /// gets twice the time of the one before.
     doublings: u32,
@@ -60,6 +65,8 @@ impl HealthMonitor {
             pauses: Pauses::new(timeout_ms),
             reports: BTreeMap::new(),
             left_leader: None,
+            deaf_leader: None,
+            announced: (None, false),
             doublings: 0,
             doubled_ms: 0,
             last_choice_until_ms: None,
@@ -121,7 +128,8 @@ impl Member {
     fn accused(&self) -> Option<ServerId> {
         let accused = match self.learner() {
             Some((learner, leader)) => {
-                (learner.waited_ms() >= self.health.patience_ms()).then_some(leader)
+                let is_deaf = self.health.deaf_leader.is_some_and(|(deaf, _)| deaf == leader);
+                (is_deaf || learner.waited_ms() >= self.health.patience_ms()).then_some(leader)
             }
             None => self.health.left_leader,
         };
@@ -172,7 +180,7 @@ impl Member {
         let ended = self.health.timer.as_mut().and_then(|timer| timer.expire(now_ms));
         let Some(interval_ms) = ended else { return };
         if let Role::Learning { learner, .. } = &mut self.role {
-            learner.count_wait(now_ms, interval_ms);
+            learner.count_wait(interval_ms);
         }
         if self.serves() && now_ms - self.health.doubled_ms > HOLD_DOWN_MS {
             self.health.doublings = 0;
@@ -191,10 +199,12 @@ impl Member {
         }
         self.health.pauses.expire(now_ms);
         self.health.last_choice_until_ms.take_if(|until_ms| *until_ms <= now_ms);
+        self.health.deaf_leader.take_if(|(_, until_ms)| *until_ms <= now_ms);
         // What the role has decided before must not be lost if it ends here.
         self.collect(now_ms, history);
         self.leave_rejected_leader(now_ms);
         self.give_way_if_starved(now_ms, history);
+        self.announce_change(history);
         let last_choices = self.last_choices(now_ms);
         if let Role::Leading(leader) = &mut self.role {
             leader.set_last_choices(last_choices.clone());
@@ -212,6 +222,7 @@ impl Member {
         if self.learner().is_some_and(|(_, leader)| self.is_rejected(now_ms, leader)) {
             self.health.doublings = (self.health.doublings + 1).min(DOUBLINGS_MAX);
             self.health.doubled_ms = now_ms;
+            self.health.deaf_leader = None;
             self.accuse_and_leave(now_ms, learner::Ended::LeaderStalled);
         }
     }
@@ -221,10 +232,23 @@ impl Member {
         self.stop_following(now_ms, why);
     }
 
-    /// Ends an accusation when the next role begins. A new connection repeats the last notification,
-    /// which therefore must not be one that accuses.
-    pub(super) fn withdraw_accusation(&mut self, history: &dyn History) {
-        if self.health.left_leader.take().is_some() && self.health.is_enabled() {
+    pub(super) fn leave_deaf_leader(&mut self, now_ms: i64) {
+        self.health.deaf_leader = self.learner().map(|(_, leader)| (leader, now_ms + HOLD_DOWN_MS));
+        self.accuse_and_leave(now_ms, learner::Ended::Unheard);
+    }
+
+    /// A role begins with `leader`.
+    pub(super) fn withdraw_accusations(&mut self, leader: ServerId) {
+        self.health.left_leader = None;
+        self.health.deaf_leader.take_if(|(deaf, _)| *deaf != leader);
+    }
+
+    /// The other voters keep the last notification, and a new connection repeats it. In a search the
+    /// votes bring it up to date.
+    fn announce_change(&mut self, history: &dyn History) {
+        let current = (self.accused(), self.is_last_choice());
+        let has_changed = std::mem::replace(&mut self.health.announced, current) != current;
+        if has_changed && self.state() != ServerState::Looking {
             self.send_status_to_voters(false, history);
         }
     }

@@ -167,11 +167,11 @@ pub enum Notice {
 pub enum Sickness {
     /// A quorum has accused it.
     #[error(
-        "a quorum of voters has waited for it in vain. Check its disk, its quorum port and the MTU \
-         of its links"
+        "a quorum of voters has lost its heartbeats or waited for it in vain. Check its disk, its \
+         quorum port, and its links and their MTU"
     )]
     Rejected,
-    /// It has led, and its followers have fallen silent.
+    /// It has led, and a quorum of followers has fallen silent.
     #[error("it has stopped hearing its followers. Check their hosts and the network")]
     Deaf,
     /// Its disk has not finished a write.

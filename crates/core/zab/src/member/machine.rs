@@ -372,10 +372,7 @@ impl Member {
             election::Output::Decided { .. } if self.verification.has_failed_check => {
                 self.begin_repair(now_ms, Cause::FailedCheck, history);
             }
-            election::Output::Decided { state, vote } => {
-                self.begin(now_ms, state, vote);
-                self.withdraw_accusation(history);
-            }
+            election::Output::Decided { state, vote } => self.begin(now_ms, state, vote),
             election::Output::VoterLooking { voter, peer_epoch } => {
                 self.lead(now_ms, leader::Input::VoterLooking { voter, peer_epoch }, history);
             }
@@ -387,6 +384,7 @@ impl Member {
 
     fn begin(&mut self, now_ms: i64, state: ServerState, vote: Vote) {
         self.role_began_ms = now_ms;
+        self.withdraw_accusations(vote.leader);
         match state {
             ServerState::Leading => self.begin_leading(now_ms),
             _ => self.begin_learning(now_ms, state, vote),
@@ -527,10 +525,12 @@ impl Member {
             Output::Leader(leader::Output::Ended(leader::Ended::LostQuorum))
                 if self.leader().is_some_and(Leader::has_silent_learner) =>
             {
+                if self.leader().is_some_and(Leader::has_silent_quorum) {
+                    self.give_way(now_ms, Sickness::Deaf);
+                }
                 self.outputs.push_back(output);
                 self.end_role(now_ms);
                 self.election.handle(now_ms, election::Input::LostContact);
-                self.give_way(now_ms, Sickness::Deaf);
             }
             Output::Leader(leader::Output::Ended(
                 why @ (leader::Ended::SlowDisk { .. } | leader::Ended::EpochUnwritten),
@@ -546,7 +546,7 @@ impl Member {
                 self.accuse_and_leave(now_ms, learner::Ended::HeartbeatTimeout);
             }
             Output::Learner(learner::Output::Ended(learner::Ended::Unheard)) => {
-                self.accuse_and_leave(now_ms, learner::Ended::Unheard);
+                self.leave_deaf_leader(now_ms);
             }
             Output::Learner(learner::Output::Ended(learner::Ended::LeaderLacks(zxid))) => {
                 self.begin_repair(now_ms, Cause::LeaderLacks(zxid), history);

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 /// The pauses of this many heartbeat timeouts count.
 const WINDOW_TIMEOUTS: i64 = 3;
-/// A pause counts for at most the timeout divided by this, so that one or two starve nobody.
+/// A pause counts for at most the timeout divided by this, so that starvation takes three pauses.
 const PAUSE_DIVISOR: i64 = 2;
 /// Pauses that add up to less than the timeout divided by this are normal.
 const NORMAL_DIVISOR: i64 = 4;

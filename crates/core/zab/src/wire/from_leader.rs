@@ -8,6 +8,10 @@ use super::{
 };
 use crate::Epoch;
 
+/// The data of the heartbeats that report something.
+const UNHEARD: &[u8] = &[1];
+const UNCOMMITTED: &[u8] = &[2];
+
 /// A transaction with its zxid: header, body and digest as in the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProposedTxn {
@@ -100,6 +104,8 @@ pub enum FromLeader {
     /// A heartbeat from a leader to which this learner is silent. Earlier releases ignore its data,
     /// and take it for an ordinary one.
     Unheard,
+    /// Likewise, from a leader that has this follower's ACK of a proposal and cannot commit it yet.
+    Uncommitted,
     /// Whether a session is valid.
     Revalidate {
         /// The session.
@@ -155,7 +161,8 @@ impl FromLeader {
             }
             FromLeader::Ping { zxid } => (Kind::Ping, *zxid, None),
             FromLeader::Heartbeat => (Kind::Ping, none, None),
-            FromLeader::Unheard => (Kind::Ping, none, Some(Payload::new())),
+            FromLeader::Unheard => (Kind::Ping, none, Some(Payload::from_static(UNHEARD))),
+            FromLeader::Uncommitted => (Kind::Ping, none, Some(Payload::from_static(UNCOMMITTED))),
             FromLeader::Revalidate { session, valid } => {
                 let data = bytes(|out| {
                     out.put_i64(session.0);
@@ -220,8 +227,11 @@ impl FromLeader {
                 let txn = txn(kind, zxid, Some(record))?;
                 FromLeader::InformAndActivate { txn, designated_leader }
             }
-            PacketKind::Ping if zxid == Zxid(-1) && data.is_some() => FromLeader::Unheard,
-            PacketKind::Ping if zxid == Zxid(-1) => FromLeader::Heartbeat,
+            PacketKind::Ping if zxid == Zxid(-1) => match data.as_deref() {
+                Some(UNHEARD) => FromLeader::Unheard,
+                Some(UNCOMMITTED) => FromLeader::Uncommitted,
+                _ => FromLeader::Heartbeat,
+            },
             PacketKind::Ping => FromLeader::Ping { zxid },
             PacketKind::Revalidate => {
                 let data = needed(kind, data)?;

@@ -18,7 +18,7 @@ pub(super) fn shedding(evidence: &Evidence) -> Vec<Problem> {
 pub(super) fn gave_way(evidence: &Evidence) -> Vec<Problem> {
     let decisions = [
         ("gave_way_count", "it has given way because it made no progress or was starved"),
-        ("stalled_leaders_count", "it has left a leader that made no progress"),
+        ("stalled_leaders_count", "it has left a leader that made no progress or did not hear it"),
     ];
     let mut found = Vec::new();
     for server in &evidence.servers {

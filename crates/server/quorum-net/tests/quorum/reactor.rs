@@ -116,6 +116,11 @@ fn from_learner(events: &Receiver<LearnerEvent>) -> Vec<FromLearner> {
     })
 }
 
+/// The parts of a large packet are reported if it takes long.
+fn is_no_progress(event: &LeaderEvent) -> bool {
+    !matches!(event, LeaderEvent::Progress)
+}
+
 #[test]
 fn reactor_reads_never_block_and_report_what_is_left() {
     let Following { link: _link, events, leader, mut half } = following();
@@ -131,7 +136,7 @@ fn reactor_reads_never_block_and_report_what_is_left() {
         scope.spawn(|| say(&leader, &bytes(&large.to_packet())));
         let event = loop {
             left = if left == ReadStatus::More { half.read() } else { read(&mut half) };
-            if let Ok(event) = events.try_recv() {
+            if let Some(event) = events.try_iter().find(is_no_progress) {
                 break event;
             }
         };
@@ -259,7 +264,7 @@ fn tls_connections_are_read_by_the_reactor_and_survive_a_full_socket() {
     sent.iter().for_each(|packet| port.send(learner, vec![Item::Packet(packet.clone())]));
     let mut received = Vec::new();
     read_until(&mut learner_half, || {
-        for event in learner_events.try_iter() {
+        for event in learner_events.try_iter().filter(is_no_progress) {
             let LeaderEvent::Packets(packets) = event else { panic!("{event:?}") };
             received.extend(packets);
         }

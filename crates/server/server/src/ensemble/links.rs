@@ -351,9 +351,9 @@ impl QuorumSink for Links {
     fn send_to_learner(&self, to: LearnerId, items: Vec<Item>) {
         for item in &items {
             match item {
-                Item::Packet(FromLeader::Heartbeat | FromLeader::Unheard) => {
-                    self.heartbeats.sent(Receiver::Learner(to))
-                }
+                Item::Packet(
+                    FromLeader::Heartbeat | FromLeader::Unheard | FromLeader::Uncommitted,
+                ) => self.heartbeats.sent(Receiver::Learner(to)),
                 Item::Packet(FromLeader::UpToDate) => {
                     self.names.joined(to, &self.shared.status.members())
                 }

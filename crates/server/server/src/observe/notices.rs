@@ -119,7 +119,7 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
             log_event!(events, Role, Info, "This server no longer commits alone")
         }
         Notice::FollowingEnded(why) => {
-            if *why == zab::learner::Ended::LeaderStalled {
+            if let zab::learner::Ended::LeaderStalled | zab::learner::Ended::Unheard = why {
                 metrics.count(Counter::StalledLeadersCount, 1);
             }
             warn!("Stopped following the leader: {why}");

@@ -172,6 +172,7 @@ impl World {
             FromLeader::Ping { .. }
                 | FromLeader::Heartbeat
                 | FromLeader::Unheard
+                | FromLeader::Uncommitted
                 | FromLeader::Proposal(_)
         ) {
             let packet = message.to_packet();
