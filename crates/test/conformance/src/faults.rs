@@ -194,6 +194,8 @@ fn ensemble(options: &Options) -> Result<EnsembleOptions, Error> {
         .property(HEARTBEAT_TIMEOUT, 1400)
         .config("tickTime", 250)
         .config("initLimit", 60)
+        // In every other ensemble, a sick server has to give way before syncLimit ends its role.
+        .config("syncLimit", if options.seed.is_multiple_of(2) { 40 } else { 8 })
         .property("zookeeper.preAllocSize", 1024)
         // Snapshots happen, and more old transactions are wanted than the memory holds.
         .property("zookeeper.snapCount", 3000)

@@ -136,6 +136,7 @@ schedules! {
     gray_small_mtu
     gray_starved
     gray_unheard_follower
+    gray_unrelated_faults
     heartbeat_deaf_leader
     heartbeat_silent_leader
     heartbeat_slow_disks

@@ -108,8 +108,11 @@ fn blocked_port(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
 }
 
 /// Nothing is written between the fault and the election, so that all histories are equal and the
-/// highest id wins.
+/// highest id wins. etcd's next leader is left to chance.
 fn hung_successor(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
+    if cluster.side == Side::Etcd {
+        return Ok("not measured".to_owned());
+    }
     let mut healthy = cluster.others(leader);
     let successor = healthy.pop().context("the leader has no follower")?;
     drop(start_writers(cluster, &healthy, WRITE_TIMEOUT)?);

@@ -36,11 +36,11 @@ pub(super) struct HealthMonitor {
     reports: BTreeMap<ServerId, HealthReport>,
     /// The leader that this server has left for its silence or its stall, until the next role.
     left_leader: Option<ServerId>,
-    /// The leader that has not heard this server, and until when it stays accused. A large request can
+    /// The leader that has not heard this server, and until when that is reported. A large request can
     /// block the link of one follower after the other, and each connects again meanwhile.
     deaf_leader: Option<(ServerId, i64)>,
-    /// The accusation and the last choice that the other voters know of.
-    announced: (Option<ServerId>, bool),
+    /// What the other voters were last told.
+    announced: Health,
     /// How many leaders in a row this server has left for a stall. All may be that slow, so each
     /// gets twice the time of the one before.
     doublings: u32,
@@ -66,7 +66,7 @@ impl HealthMonitor {
             reports: BTreeMap::new(),
             left_leader: None,
             deaf_leader: None,
-            announced: (None, false),
+            announced: Health::default(),
             doublings: 0,
             doubled_ms: 0,
             last_choice_until_ms: None,
@@ -111,8 +111,11 @@ impl Member {
 
     /// What this server tells the other voters.
     pub(super) fn own_health(&self) -> Option<Health> {
+        // Only a server that can vote for a successor complains.
+        let may_complain = self.is_trusted() && self.quorums.is_voter(self.me);
         self.health.is_enabled().then(|| Health {
-            accused: self.accused(),
+            accused: self.accused().filter(|_| may_complain),
+            unheard_by: self.health.deaf_leader.map(|(leader, _)| leader).filter(|_| may_complain),
             is_last_choice: self.is_last_choice(),
             has_pauses: self.health.pauses.are_noticeable(),
             serves: self.serves(),
@@ -124,28 +127,27 @@ impl Member {
             || self.learner().is_some_and(|(learner, _)| learner.serves())
     }
 
-    /// Only a server that can vote for a successor accuses.
     fn accused(&self) -> Option<ServerId> {
-        let accused = match self.learner() {
+        match self.learner() {
             Some((learner, leader)) => {
-                let is_deaf = self.health.deaf_leader.is_some_and(|(deaf, _)| deaf == leader);
-                (is_deaf || learner.waited_ms() >= self.health.patience_ms()).then_some(leader)
+                (learner.waited_ms() >= self.health.patience_ms()).then_some(leader)
             }
             None => self.health.left_leader,
-        };
-        accused.filter(|_| self.is_trusted() && self.quorums.is_voter(self.me))
+        }
     }
 
-    /// Whether a quorum accuses `server` now.
+    /// Whether a quorum accuses `server` now, or has lately not been heard by it.
     pub(super) fn is_rejected(&self, now_ms: i64, server: ServerId) -> bool {
-        let accuses = |voter| {
-            // Accusations are repeated five times in that time.
-            let mut reports = self.health.recent(now_ms, self.health.timeout_ms / 2);
-            reports.any(|(from, health)| from == voter && health.accused == Some(server))
-                || (voter == self.me && self.accused() == Some(server))
+        let Some(own) = self.own_health() else { return false };
+        // Complaints are repeated five times in that time.
+        let mut current: BTreeMap<_, _> =
+            self.health.recent(now_ms, self.health.timeout_ms / 2).collect();
+        current.insert(self.me, own);
+        let is_named_by_quorum = |named: fn(&Health) -> Option<ServerId>| {
+            self.quorums.is_quorum(|voter| current.get(&voter).and_then(named) == Some(server))
         };
-        self.health.is_enabled()
-            && self.quorums.is_quorum(|voter| voter != server && accuses(voter))
+        is_named_by_quorum(|health| health.accused)
+            || is_named_by_quorum(|health| health.unheard_by)
     }
 
     pub(super) fn paused(&mut self, now_ms: i64, paused_ms: i64) {
@@ -167,7 +169,9 @@ impl Member {
             Some(mut health) => {
                 // It has found nobody better, and votes for the accused again.
                 let is_looking = notification.state == ServerState::Looking;
-                health.accused.take_if(|accused| is_looking && *accused == notification.leader);
+                for named in [&mut health.accused, &mut health.unheard_by] {
+                    named.take_if(|server| is_looking && *server == notification.leader);
+                }
                 self.health.reports.insert(from, HealthReport { health, at_ms: now_ms });
             }
             None => _ = self.health.reports.remove(&from),
@@ -186,7 +190,9 @@ impl Member {
             self.health.doublings = 0;
         }
         let is_starved_voter = self.is_starved() && self.quorums.is_voter(self.me);
-        if self.accused().is_some() || is_starved_voter {
+        let complains =
+            self.own_health().is_some_and(|own| own.accused.or(own.unheard_by).is_some());
+        if complains || is_starved_voter {
             self.send_status_to_voters(true, history);
         }
         self.review_health(now_ms, history);
@@ -222,7 +228,6 @@ impl Member {
         if self.learner().is_some_and(|(_, leader)| self.is_rejected(now_ms, leader)) {
             self.health.doublings = (self.health.doublings + 1).min(DOUBLINGS_MAX);
             self.health.doubled_ms = now_ms;
-            self.health.deaf_leader = None;
             self.accuse_and_leave(now_ms, learner::Ended::LeaderStalled);
         }
     }
@@ -237,16 +242,19 @@ impl Member {
         self.accuse_and_leave(now_ms, learner::Ended::Unheard);
     }
 
-    /// A role begins with `leader`.
-    pub(super) fn withdraw_accusations(&mut self, leader: ServerId) {
+    /// A role has begun with `leader`.
+    pub(super) fn withdraw_accusations(&mut self, leader: ServerId, history: &dyn History) {
         self.health.left_leader = None;
         self.health.deaf_leader.take_if(|(deaf, _)| *deaf != leader);
+        self.announce_change(history);
     }
 
     /// The other voters keep the last notification, and a new connection repeats it. In a search the
     /// votes bring it up to date.
     fn announce_change(&mut self, history: &dyn History) {
-        let current = (self.accused(), self.is_last_choice());
+        // The other two fields count only when they are new, and are asked for then.
+        let current =
+            Health { has_pauses: false, serves: false, ..self.own_health().unwrap_or_default() };
         let has_changed = std::mem::replace(&mut self.health.announced, current) != current;
         if has_changed && self.state() != ServerState::Looking {
             self.send_status_to_voters(false, history);

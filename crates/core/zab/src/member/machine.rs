@@ -372,7 +372,10 @@ impl Member {
             election::Output::Decided { .. } if self.verification.has_failed_check => {
                 self.begin_repair(now_ms, Cause::FailedCheck, history);
             }
-            election::Output::Decided { state, vote } => self.begin(now_ms, state, vote),
+            election::Output::Decided { state, vote } => {
+                self.begin(now_ms, state, vote);
+                self.withdraw_accusations(vote.leader, history);
+            }
             election::Output::VoterLooking { voter, peer_epoch } => {
                 self.lead(now_ms, leader::Input::VoterLooking { voter, peer_epoch }, history);
             }
@@ -384,7 +387,6 @@ impl Member {
 
     fn begin(&mut self, now_ms: i64, state: ServerState, vote: Vote) {
         self.role_began_ms = now_ms;
-        self.withdraw_accusations(vote.leader);
         match state {
             ServerState::Leading => self.begin_leading(now_ms),
             _ => self.begin_learning(now_ms, state, vote),

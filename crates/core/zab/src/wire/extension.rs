@@ -143,6 +143,8 @@ pub struct Status {
 pub struct Health {
     /// The leader that keeps the sender waiting, or that it has just left for that.
     pub accused: Option<ServerId>,
+    /// The leader that has lately not heard the sender.
+    pub unheard_by: Option<ServerId>,
     /// Whether the sender has lately given way.
     pub is_last_choice: bool,
     /// Whether the sender's process has lately stood still more than is normal.
@@ -153,7 +155,9 @@ pub struct Health {
 
 impl Health {
     fn encode(&self, out: &mut Vec<u8>) {
-        out.put_i64(self.accused.map_or(-1, |server| server.0));
+        for server in [self.accused, self.unheard_by] {
+            out.put_i64(server.map_or(-1, |server| server.0));
+        }
         for flag in [self.is_last_choice, self.has_pauses, self.serves] {
             out.put_bool(flag);
         }
@@ -162,6 +166,7 @@ impl Health {
     fn decode(r: &mut Reader<'_>) -> Option<Self> {
         Some(Health {
             accused: Some(ServerId(r.i64().ok()?)).filter(|id| id.0 >= 0),
+            unheard_by: Some(ServerId(r.i64().ok()?)).filter(|id| id.0 >= 0),
             is_last_choice: r.bool().ok()?,
             has_pauses: r.bool().ok()?,
             serves: r.bool().ok()?,
@@ -295,6 +300,7 @@ mod tests {
             };
             let health = Health {
                 accused: (at == 0).then_some(ServerId(0)),
+                unheard_by: (at == 4).then_some(ServerId(3)),
                 is_last_choice: at == 1,
                 has_pauses: at == 2,
                 serves: at == 3,

@@ -1,9 +1,11 @@
-//! Leaders that fall silent or run out of zxids. With a syncLimit far beyond the time that a test
-//! waits, only heartbeats can end them.
+//! Leaders that fall silent, make no progress or run out of zxids. With limits far beyond the time
+//! that a test waits, only heartbeats and stall detection can end them.
 
 use std::thread;
 use std::time::Duration;
 
+use proto::OpCode;
+use testkit::client::request;
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, HEARTBEAT_TIMEOUT, MyId};
 use testkit::java::ServerKind::{self, Java, Ox};
 
@@ -41,6 +43,35 @@ fn a_leader_that_is_frozen_or_deaf_is_replaced() {
     wait_for_other_leader(&ensemble, deaf);
     ensemble.links().heal();
     assert_equal(&mut ensemble);
+}
+
+#[test]
+fn a_leader_whose_quorum_port_is_blocked_is_not_elected_again() {
+    let mut ensemble = without_timeouts(3).start().unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    let blocked = ensemble.wait_for_leader().unwrap();
+    ensemble.links().block_quorum_port(blocked);
+    wait_for_other_leader(&ensemble, blocked);
+    ensemble.links().heal();
+    assert_equal(&mut ensemble);
+}
+
+#[test]
+fn a_leader_whose_disk_hangs_gives_way_when_a_follower_returns() {
+    let mut ensemble = without_timeouts(3).with_disks().start().unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    let hung = ensemble.wait_for_leader().unwrap();
+    let returning = hung % 3 + 1;
+    ensemble.kill(returning);
+    let mut client = ensemble.client(returning % 3 + 1).unwrap();
+    client.create("/missed", b"", 0).unwrap();
+    ensemble.hang_disk(hung).unwrap();
+    client.send(OpCode::SetData, &request::set_data(Some("/missed"), Some(b"x"), -1)).unwrap();
+    ensemble.start(returning).unwrap();
+    wait_for_other_leader(&ensemble, hung);
+    ensemble.heal_disk(hung).unwrap();
+    assert_equal(&mut ensemble);
+    assert!(ensemble.client(returning).unwrap().exists("/missed", false).unwrap().is_some());
 }
 
 #[test]

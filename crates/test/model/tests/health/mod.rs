@@ -32,7 +32,7 @@ enum Action {
 struct State {
     ensemble: Ensemble,
     trace: Vec<Action>,
-    /// Whether the leader, or a majority, has ever been sick or down.
+    /// Whether the leader, or both followers, have ever been sick, down or behind.
     has_cause: bool,
     committed: Zxid,
 }
@@ -40,6 +40,12 @@ struct State {
 impl State {
     fn is_healthy(&self, id: Id) -> bool {
         self.ensemble.servers.contains_key(&id) && self.ensemble.sick.is_none_or(|it| it.0 != id)
+    }
+
+    /// Whether a follower is healthy, and has caught up.
+    fn is_reliable(&self, id: Id) -> bool {
+        let learner = self.ensemble.servers.get(&id).and_then(|server| server.member.learner());
+        self.is_healthy(id) && learner.is_some_and(|(learner, _)| learner.serves())
     }
 
     fn has_healthy_majority(&self) -> bool {
@@ -127,7 +133,7 @@ impl System for State {
                 ensemble.step();
             }
         }
-        self.has_cause |= !self.is_healthy(3) || !self.has_healthy_majority();
+        self.has_cause |= !self.is_healthy(3) || !(self.is_reliable(1) || self.is_reliable(2));
         self.check()?;
         if self.has_healthy_majority() { self.clone().must_commit() } else { Ok(()) }
     }
