@@ -34,8 +34,8 @@ pub(super) struct HealthMonitor {
     timer: Option<HeartbeatTimer>,
     pauses: Pauses,
     reports: BTreeMap<ServerId, HealthReport>,
-    /// The leader that this server has left for its silence or its stall, until the next role.
-    left_leader: Option<ServerId>,
+    /// The leader that this server accuses between two roles.
+    lost_leader: Option<ServerId>,
     /// The leader that has not heard this server, and until when that is reported. A large request can
     /// block the link of one follower after the other, and each connects again meanwhile.
     deaf_leader: Option<(ServerId, i64)>,
@@ -64,7 +64,7 @@ impl HealthMonitor {
             timer: HeartbeatTimer::start(0, timeout_ms).filter(|_| limits.detects_stalls()),
             pauses: Pauses::new(timeout_ms),
             reports: BTreeMap::new(),
-            left_leader: None,
+            lost_leader: None,
             deaf_leader: None,
             announced: Health::default(),
             doublings: 0,
@@ -132,7 +132,7 @@ impl Member {
             Some((learner, leader)) => {
                 (learner.waited_ms() >= self.health.patience_ms()).then_some(leader)
             }
-            None => self.health.left_leader,
+            None => self.health.lost_leader,
         }
     }
 
@@ -208,6 +208,7 @@ impl Member {
         self.health.deaf_leader.take_if(|(_, until_ms)| *until_ms <= now_ms);
         // What the role has decided before must not be lost if it ends here.
         self.collect(now_ms, history);
+        self.second_accusation(now_ms);
         self.leave_rejected_leader(now_ms);
         self.give_way_if_starved(now_ms, history);
         self.announce_change(history);
@@ -216,6 +217,16 @@ impl Member {
             leader.set_last_choices(last_choices.clone());
         }
         self.election.handle(now_ms, election::Input::LastChoices(last_choices));
+    }
+
+    /// A voter that finds no leader to follow waits in vain too, so it agrees with an accusation.
+    fn second_accusation(&mut self, now_ms: i64) {
+        let timeout_ms = self.health.timeout_ms;
+        if matches!(self.role, Role::Looking) && now_ms - self.role_began_ms >= timeout_ms {
+            let heard = self.health.recent(now_ms, timeout_ms / 2).find_map(|(_, it)| it.accused);
+            let heard = heard.filter(|accused| *accused != self.me);
+            self.health.lost_leader = heard.or(self.health.lost_leader);
+        }
     }
 
     fn leave_rejected_leader(&mut self, now_ms: i64) {
@@ -233,7 +244,7 @@ impl Member {
     }
 
     pub(super) fn accuse_and_leave(&mut self, now_ms: i64, why: learner::Ended) {
-        self.health.left_leader = self.learner().map(|(_, leader)| leader);
+        self.health.lost_leader = self.learner().map(|(_, leader)| leader);
         self.stop_following(now_ms, why);
     }
 
@@ -244,7 +255,7 @@ impl Member {
 
     /// A role has begun with `leader`.
     pub(super) fn withdraw_accusations(&mut self, leader: ServerId, history: &dyn History) {
-        self.health.left_leader = None;
+        self.health.lost_leader = None;
         self.health.deaf_leader.take_if(|(deaf, _)| *deaf != leader);
         self.announce_change(history);
     }

@@ -141,7 +141,7 @@ pub struct Status {
 /// Whether a voter and its leader make progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Health {
-    /// The leader that keeps the sender waiting, or that it has just left for that.
+    /// The leader that keeps the sender waiting, or that it blames for having no leader.
     pub accused: Option<ServerId>,
     /// The leader that has lately not heard the sender.
     pub unheard_by: Option<ServerId>,
