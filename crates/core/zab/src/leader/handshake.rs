@@ -200,6 +200,23 @@ impl Leader {
         self.last_choices = voters;
     }
 
+    /// Steps down for a last choice with a later history, if no quorum without it has connected
+    /// within a heartbeat timeout. A voter may have failed since the election.
+    pub(super) fn yield_to_last_choice(&mut self, now_ms: i64) {
+        let passed_over = |peer: &Peer| {
+            let server = peer.counted_as().filter(|server| self.last_choices.contains(server))?;
+            matches!(peer.stage, Stage::Promised { counts: false, .. }).then_some(server)
+        };
+        let has_waited =
+            |peer: &&Peer| now_ms - peer.last_heard_ms >= self.limits.heartbeat_timeout_ms;
+        if self.phase == Phase::Agreeing
+            && let Some(server) = self.peers.values().filter(has_waited).find_map(passed_over)
+            && !self.is_quorum_with_me(|_, peer| passed_over(peer).is_none() && !peer.is_silent())
+        {
+            self.end(Ended::FollowerIsAhead(server));
+        }
+    }
+
     pub(super) fn try_agree(&mut self, now_ms: i64, history: &dyn History) {
         let promised =
             |_: &LearnerId, peer: &Peer| matches!(peer.stage, Stage::Promised { counts: true, .. });

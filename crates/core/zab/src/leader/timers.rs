@@ -46,6 +46,7 @@ impl Leader {
         for learner in self.learners(|peer| has_promised(peer) && peer.is_silent()) {
             self.close(learner, Closed::HeartbeatTimeout);
         }
+        self.yield_to_last_choice(now_ms);
         if self.has_silent_learner() {
             self.end_if_quorum_lost(now_ms);
         }
