@@ -52,6 +52,11 @@ impl Limits {
         self.stall_detection && self.heartbeat_timeout_ms > 0
     }
 
+    /// How long a server may make no progress before it has to give way, ms.
+    pub(crate) fn patience_ms(&self) -> i64 {
+        self.heartbeat_timeout_ms.saturating_mul(2)
+    }
+
     /// How many observers may be synchronized at once, by snapshot or by DIFF.
     pub fn syncs_max(&self, by_snapshot: bool) -> usize {
         if by_snapshot { self.snap_syncs_max } else { self.diff_syncs_max }

@@ -138,7 +138,7 @@ schedules! {
     gray_starved
     gray_unheard_follower
     gray_unrelated_faults
-    gray_voter_dies_in_election
+    gray_voter_fails_in_election
     heartbeat_deaf_leader
     heartbeat_silent_leader
     heartbeat_slow_disks

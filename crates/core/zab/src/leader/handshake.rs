@@ -179,7 +179,8 @@ impl Leader {
         if let (Some(current), Some(server)) = (current, voter) {
             let history_end = HistoryEnd { peer_epoch: current.0.into(), zxid: last };
             if history_end > self.own.history_end() {
-                if !self.isolated.contains(&server) && !self.last_choices.contains(&server) {
+                peer.is_passed_over = self.last_choices.contains(&server);
+                if !self.isolated.contains(&server) && !peer.is_passed_over {
                     return self.end(Ended::FollowerIsAhead(server));
                 }
                 // A quorum without this learner proves that truncating its log loses nothing
@@ -200,18 +201,14 @@ impl Leader {
         self.last_choices = voters;
     }
 
-    /// Steps down for a last choice with a later history, if no quorum without it has connected
-    /// within a heartbeat timeout. A voter may have failed since the election.
+    /// Steps down for a last choice with a later history, if no quorum without it has promised long
+    /// after it has. A voter may have failed since the election.
     pub(super) fn yield_to_last_choice(&mut self, now_ms: i64) {
-        let passed_over = |peer: &Peer| {
-            let server = peer.counted_as().filter(|server| self.last_choices.contains(server))?;
-            matches!(peer.stage, Stage::Promised { counts: false, .. }).then_some(server)
+        let is_overdue = |peer: &&Peer| {
+            peer.is_passed_over && now_ms - peer.last_heard_ms >= self.limits.patience_ms()
         };
-        let has_waited =
-            |peer: &&Peer| now_ms - peer.last_heard_ms >= self.limits.heartbeat_timeout_ms;
         if self.phase == Phase::Agreeing
-            && let Some(server) = self.peers.values().filter(has_waited).find_map(passed_over)
-            && !self.is_quorum_with_me(|_, peer| passed_over(peer).is_none() && !peer.is_silent())
+            && let Some(server) = self.peers.values().filter(is_overdue).find_map(Peer::counted_as)
         {
             self.end(Ended::FollowerIsAhead(server));
         }

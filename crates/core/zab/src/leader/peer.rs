@@ -21,6 +21,8 @@ pub(super) struct Peer {
     pub(super) detector: Option<FailureDetector>,
     /// Whether the learner has looked for a leader since its last packet.
     pub(super) is_looking: bool,
+    /// Whether the learner has a later history than this leader, but is a last choice.
+    pub(super) is_passed_over: bool,
     /// Where the learner's history would be continued, if it can check that.
     pub(super) join_point: Option<Fingerprint>,
     /// Whether the learner has said that its history cannot be continued.
@@ -77,6 +79,7 @@ impl Peer {
             last_heard_ms: now_ms,
             detector: None,
             is_looking: false,
+            is_passed_over: false,
             join_point: None,
             needs_snapshot: false,
             synced_to: Zxid::ZERO,

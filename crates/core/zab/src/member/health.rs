@@ -21,8 +21,6 @@ use crate::{Limits, ServerState, election, leader, learner};
 
 /// How long a server that has given way is the last choice. No starved leader hands over meanwhile.
 pub const HOLD_DOWN_MS: i64 = 30_000;
-/// A follower accuses its leader after so many heartbeat timeouts without progress.
-const PATIENCE_TIMEOUTS: i64 = 2;
 /// The patience is doubled at most this many times.
 const DOUBLINGS_MAX: u32 = 8;
 
@@ -30,15 +28,14 @@ const DOUBLINGS_MAX: u32 = 8;
 #[derive(Debug, Clone)]
 pub(super) struct HealthMonitor {
     timeout_ms: i64,
+    base_patience_ms: i64,
     /// `None` if stall detection is off.
     timer: Option<HeartbeatTimer>,
     pauses: Pauses,
     reports: BTreeMap<ServerId, HealthReport>,
     /// The leader that this server accuses between two roles.
     lost_leader: Option<ServerId>,
-    /// The leader that has not heard this server, and until when that is reported. A large request can
-    /// block the link of one follower after the other, and each connects again meanwhile.
-    deaf_leader: Option<(ServerId, i64)>,
+    deaf_leader: Option<DeafLeader>,
     /// What the other voters were last told.
     announced: Health,
     /// How many leaders in a row this server has left for a stall. All may be that slow, so each
@@ -48,6 +45,16 @@ pub(super) struct HealthMonitor {
     last_choice_until_ms: Option<i64>,
     next_transfer_ms: i64,
     is_shedding: bool,
+}
+
+/// A leader that has not heard this server. That is reported for a while, because a large request can
+/// block the link of one follower after the other, and each connects again meanwhile.
+#[derive(Debug, Clone, Copy)]
+struct DeafLeader {
+    server: ServerId,
+    until_ms: i64,
+    /// Whether a quorum has rejected it. If it is elected again all the same, it gets a new chance.
+    was_rejected: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -61,6 +68,7 @@ impl HealthMonitor {
         let timeout_ms = limits.heartbeat_timeout_ms;
         HealthMonitor {
             timeout_ms,
+            base_patience_ms: limits.patience_ms(),
             timer: HeartbeatTimer::start(0, timeout_ms).filter(|_| limits.detects_stalls()),
             pauses: Pauses::new(timeout_ms),
             reports: BTreeMap::new(),
@@ -83,12 +91,8 @@ impl HealthMonitor {
         self.timer.is_some()
     }
 
-    fn base_patience_ms(&self) -> i64 {
-        self.timeout_ms.saturating_mul(PATIENCE_TIMEOUTS)
-    }
-
     fn patience_ms(&self) -> i64 {
-        self.base_patience_ms().saturating_mul(1 << self.doublings)
+        self.base_patience_ms.saturating_mul(1 << self.doublings)
     }
 
     /// The reports that are at most `age_ms` old.
@@ -115,7 +119,7 @@ impl Member {
         let may_complain = self.is_trusted() && self.quorums.is_voter(self.me);
         self.health.is_enabled().then(|| Health {
             accused: self.accused().filter(|_| may_complain),
-            unheard_by: self.health.deaf_leader.map(|(leader, _)| leader).filter(|_| may_complain),
+            unheard_by: self.health.deaf_leader.map(|deaf| deaf.server).filter(|_| may_complain),
             is_last_choice: self.is_last_choice(),
             has_pauses: self.health.pauses.are_noticeable(),
             serves: self.serves(),
@@ -172,11 +176,25 @@ impl Member {
                 for named in [&mut health.accused, &mut health.unheard_by] {
                     named.take_if(|server| is_looking && *server == notification.leader);
                 }
+                if notification.state == ServerState::Following {
+                    self.second_accusation(now_ms, health.accused);
+                }
                 self.health.reports.insert(from, HealthReport { health, at_ms: now_ms });
             }
             None => _ = self.health.reports.remove(&from),
         }
         self.review_health(now_ms, history);
+    }
+
+    /// A voter that finds no leader to follow waits in vain too, so it agrees with a follower's
+    /// accusation.
+    fn second_accusation(&mut self, now_ms: i64, accused: Option<ServerId>) {
+        if matches!(self.role, Role::Looking)
+            && now_ms - self.role_began_ms >= self.health.timeout_ms
+            && accused.is_some_and(|accused| accused != self.me)
+        {
+            self.health.lost_leader = accused;
+        }
     }
 
     /// The timer, which runs during a role.
@@ -205,10 +223,9 @@ impl Member {
         }
         self.health.pauses.expire(now_ms);
         self.health.last_choice_until_ms.take_if(|until_ms| *until_ms <= now_ms);
-        self.health.deaf_leader.take_if(|(_, until_ms)| *until_ms <= now_ms);
+        self.health.deaf_leader.take_if(|deaf| deaf.until_ms <= now_ms);
         // What the role has decided before must not be lost if it ends here.
         self.collect(now_ms, history);
-        self.second_accusation(now_ms);
         self.leave_rejected_leader(now_ms);
         self.give_way_if_starved(now_ms, history);
         self.announce_change(history);
@@ -219,17 +236,11 @@ impl Member {
         self.election.handle(now_ms, election::Input::LastChoices(last_choices));
     }
 
-    /// A voter that finds no leader to follow waits in vain too, so it agrees with an accusation.
-    fn second_accusation(&mut self, now_ms: i64) {
-        let timeout_ms = self.health.timeout_ms;
-        if matches!(self.role, Role::Looking) && now_ms - self.role_began_ms >= timeout_ms {
-            let heard = self.health.recent(now_ms, timeout_ms / 2).find_map(|(_, it)| it.accused);
-            let heard = heard.filter(|accused| *accused != self.me);
-            self.health.lost_leader = heard.or(self.health.lost_leader);
-        }
-    }
-
     fn leave_rejected_leader(&mut self, now_ms: i64) {
+        if let Some(deaf) = self.health.deaf_leader.filter(|it| self.is_rejected(now_ms, it.server))
+        {
+            self.health.deaf_leader = Some(DeafLeader { was_rejected: true, ..deaf });
+        }
         if self.is_rejected(now_ms, self.me) {
             self.give_way(now_ms, Sickness::Rejected);
             if self.leader().is_some() {
@@ -249,14 +260,16 @@ impl Member {
     }
 
     pub(super) fn leave_deaf_leader(&mut self, now_ms: i64) {
-        self.health.deaf_leader = self.learner().map(|(_, leader)| (leader, now_ms + HOLD_DOWN_MS));
+        let until_ms = now_ms + HOLD_DOWN_MS;
+        self.health.deaf_leader =
+            self.learner().map(|(_, server)| DeafLeader { server, until_ms, was_rejected: false });
         self.accuse_and_leave(now_ms, learner::Ended::Unheard);
     }
 
     /// A role has begun with `leader`.
     pub(super) fn withdraw_accusations(&mut self, leader: ServerId, history: &dyn History) {
         self.health.lost_leader = None;
-        self.health.deaf_leader.take_if(|(deaf, _)| *deaf != leader);
+        self.health.deaf_leader.take_if(|deaf| deaf.server != leader || deaf.was_rejected);
         self.announce_change(history);
     }
 
@@ -281,7 +294,7 @@ impl Member {
         if std::mem::replace(&mut self.health.is_shedding, is_shedding) != is_shedding {
             self.outputs.push_back(Output::Notice(Notice::Shedding(is_shedding)));
         }
-        let patience_ms = self.health.base_patience_ms();
+        let patience_ms = self.health.base_patience_ms;
         let is_held_down = self.is_last_choice()
             || self.health.recent(now_ms, patience_ms).any(|(_, health)| health.is_last_choice);
         if let Role::Leading(leader) = &mut self.role
@@ -297,7 +310,7 @@ impl Member {
     }
 
     fn is_starved_alone(&self, now_ms: i64) -> bool {
-        let others = || self.health.recent(now_ms, self.health.base_patience_ms());
+        let others = || self.health.recent(now_ms, self.health.base_patience_ms);
         let serves = |voter| others().any(|(server, health)| server == voter && health.serves);
         self.is_starved()
             && self.serves()
@@ -315,7 +328,7 @@ impl Member {
 
     /// A role has ended while its oldest write had waited for the disk for `lag_ms`.
     pub(super) fn note_disk_lag(&mut self, now_ms: i64, lag_ms: i64) {
-        if lag_ms > self.health.base_patience_ms() {
+        if lag_ms > self.health.base_patience_ms {
             self.give_way(now_ms, Sickness::Disk);
         }
     }

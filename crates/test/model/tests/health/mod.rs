@@ -32,7 +32,7 @@ enum Action {
 struct State {
     ensemble: Ensemble,
     trace: Vec<Action>,
-    /// Whether the leader, or both followers, have ever been sick, down or behind.
+    /// Whether a fault has hit the leader, or has left it no reliable follower.
     has_cause: bool,
     committed: Zxid,
 }
@@ -133,7 +133,9 @@ impl System for State {
                 ensemble.step();
             }
         }
-        self.has_cause |= !self.is_healthy(3) || !(self.is_reliable(1) || self.is_reliable(2));
+        if let Action::Sicken(..) | Action::Crash(_) = action {
+            self.has_cause |= !self.is_healthy(3) || !(self.is_reliable(1) || self.is_reliable(2));
+        }
         self.check()?;
         if self.has_healthy_majority() { self.clone().must_commit() } else { Ok(()) }
     }
