@@ -17,6 +17,9 @@ use crate::quota::LimitedPaths;
 use crate::snapshot::Snapshot;
 use crate::subtree_counts::SubtreeCounts;
 
+/// The nodes that every tree has.
+const OWN_NODES: [&str; 4] = ["/", "/zookeeper", path::QUOTA, path::CONFIG];
+
 /// How a tree is built.
 #[derive(Debug, Clone, Copy)]
 pub struct Options {
@@ -185,12 +188,18 @@ impl DataTree {
 
     /// Whether it has no nodes but the built-in ones, with their first data and ACLs.
     pub fn has_only_own_nodes(&self) -> bool {
-        let own = ["/", "/zookeeper", "/zookeeper/quota", path::CONFIG];
-        let is_untouched = |path: &str| {
+        let is_unchanged = |path: &str| {
             let stat = self.find(path).map(|id| self.node(id).persisted());
             stat.is_some_and(|stat| stat.version <= 0 && stat.aversion <= 0)
         };
-        self.arena.count() == own.len() && own.into_iter().all(is_untouched)
+        self.arena.count() == OWN_NODES.len() && OWN_NODES.into_iter().all(is_unchanged)
+    }
+
+    /// Whether it [has only its own nodes](Self::has_only_own_nodes), and has never had another.
+    pub fn is_untouched(&self) -> bool {
+        let has_had_child = |id| self.node(id).persisted().pzxid > Zxid::ZERO;
+        self.has_only_own_nodes()
+            && !OWN_NODES.into_iter().filter_map(|path| self.find(path)).any(has_had_child)
     }
 
     /// The sum of [`crate::node_digest`] over all nodes; 0 when digests are off.
