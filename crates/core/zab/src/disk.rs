@@ -8,7 +8,7 @@ use crate::wire::ProposedTxn;
 use membership::View;
 
 /// A command for the disk. Log commands are executed in order. Epochs may overtake them, except
-/// as [`DiskCommand::PersistView`] says.
+/// as [`DiskCommand::BeginRepair`] and [`DiskCommand::PersistView`] say.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DiskCommand {
     /// Write the `acceptedEpoch` file: the promise not to follow an older leader.
@@ -20,7 +20,8 @@ pub enum DiskCommand {
     PersistCurrentEpoch(Epoch),
     /// Persist the ensemble id of the history. Ordered with the epoch writes.
     PersistEnsembleId(EnsembleId),
-    /// Persist that the history is untrusted. Ordered with the epoch writes.
+    /// Persist that the history is untrusted. Ordered with the epoch writes, and after an earlier
+    /// truncation: one that follows it sets the files aside.
     BeginRepair(RepairReason),
     /// Persist that the tree no longer counts as a copy. Ordered with the epoch writes.
     ConfirmCopy(Confirmation),

@@ -159,12 +159,17 @@ impl Drive {
     }
 
     pub(crate) fn start_epoch(&mut self) -> bool {
-        let is_current_epoch =
-            |work: &Work| matches!(work.what, What::DiskCommand(StorageCommand::CurrentEpoch(_)));
-        let mut log = self.log.active.iter().chain(&self.log.waiting);
-        let waits_for_view = self.epochs.waiting.front().is_some_and(is_current_epoch)
-            && log.any(|work| matches!(work.what, What::PersistView(_)));
-        !waits_for_view && self.epochs.start()
+        let mut log = self.log.active.iter().chain(&self.log.waiting).map(|work| &work.what);
+        let waits_for_log = match self.epochs.waiting.front().map(|work| &work.what) {
+            Some(What::DiskCommand(StorageCommand::CurrentEpoch(_))) => {
+                log.any(|what| matches!(what, What::PersistView(_)))
+            }
+            Some(What::DiskCommand(StorageCommand::BeginRepair(_))) => {
+                log.any(|what| matches!(what, What::DiskCommand(StorageCommand::Truncate { .. })))
+            }
+            _ => false,
+        };
+        !waits_for_log && self.epochs.start()
     }
 
     /// Whether what is being done replaces the tree.
