@@ -133,6 +133,7 @@ schedules! {
     gray_needed_last_choice
     gray_new_leader
     gray_no_false_alarm
+    gray_short_init_limit
     gray_slow_epochs
     gray_small_mtu
     gray_starved

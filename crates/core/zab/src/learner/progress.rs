@@ -47,9 +47,15 @@ impl Learner {
         self.wait.waited_ms
     }
 
+    /// Whether it has waited for its synchronization for most of `initLimit`, which can be shorter than
+    /// the time after which a leader is accused.
+    pub(crate) fn has_waited_in_vain(&self) -> bool {
+        !self.was_established() && self.wait.waited_ms > self.limits.init_ms() / 2
+    }
+
     /// Counts an interval of this server's timer.
     pub(crate) fn count_wait(&mut self, interval_ms: i64) {
-        if self.serves() {
+        if matches!(self.phase, Phase::Serving | Phase::Ended) {
             return;
         }
         if !self.waits_for_synchronization() {

@@ -47,8 +47,9 @@ pub(super) struct HealthMonitor {
     is_shedding: bool,
 }
 
-/// A leader that has not heard this server. That is reported for a while, because a large request can
-/// block the link of one follower after the other, and each connects again meanwhile.
+/// A leader that has not heard this server, or has not answered its attempt to join. That is reported for
+/// a while, because large packets can block the link of one follower after the other, and each connects
+/// again meanwhile.
 #[derive(Debug, Clone, Copy)]
 struct DeafLeader {
     server: ServerId,
@@ -259,11 +260,11 @@ impl Member {
         self.stop_following(now_ms, why);
     }
 
-    pub(super) fn leave_deaf_leader(&mut self, now_ms: i64) {
+    pub(super) fn leave_deaf_leader(&mut self, now_ms: i64, why: learner::Ended) {
         let until_ms = now_ms + HOLD_DOWN_MS;
         self.health.deaf_leader =
             self.learner().map(|(_, server)| DeafLeader { server, until_ms, was_rejected: false });
-        self.accuse_and_leave(now_ms, learner::Ended::Unheard);
+        self.accuse_and_leave(now_ms, why);
     }
 
     /// A role has begun with `leader`.

@@ -548,7 +548,14 @@ impl Member {
                 self.accuse_and_leave(now_ms, learner::Ended::HeartbeatTimeout);
             }
             Output::Learner(learner::Output::Ended(learner::Ended::Unheard)) => {
-                self.leave_deaf_leader(now_ms);
+                self.leave_deaf_leader(now_ms, learner::Ended::Unheard);
+            }
+            Output::Learner(learner::Output::Ended(
+                why @ (learner::Ended::Timeout
+                | learner::Ended::Unreachable
+                | learner::Ended::Disconnected),
+            )) if self.learner().is_some_and(|(learner, _)| learner.has_waited_in_vain()) => {
+                self.leave_deaf_leader(now_ms, why);
             }
             Output::Learner(learner::Output::Ended(learner::Ended::LeaderLacks(zxid))) => {
                 self.begin_repair(now_ms, Cause::LeaderLacks(zxid), history);
