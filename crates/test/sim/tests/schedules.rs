@@ -124,8 +124,10 @@ schedules! {
     expiry_closed_in_reconnect
     expiry_slow_election
     expiry_slow_reconnect
+    gray_accused_returns
     gray_blocked_port
     gray_deaf_leader
+    gray_deserted_leader
     gray_detection_off
     gray_frozen_follower
     gray_hung_leader
@@ -133,6 +135,7 @@ schedules! {
     gray_needed_last_choice
     gray_new_leader
     gray_no_false_alarm
+    gray_overload_ends
     gray_short_init_limit
     gray_slow_epochs
     gray_small_mtu

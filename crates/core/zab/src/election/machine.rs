@@ -427,6 +427,12 @@ impl Election {
             return;
         };
         self.round = looking.round();
+        if !looking.disputed(&self.quorums).is_empty() {
+            // A resend ends the dispute, and after a long search the next one can be a minute away.
+            let second_resend_ms = self.settings.notification_interval_min_ms.saturating_mul(3);
+            looking.notify_at_ms =
+                looking.notify_at_ms.min(now_ms.saturating_add(second_resend_ms));
+        }
         match step {
             Step::Quiet => {}
             Step::Broadcast => {

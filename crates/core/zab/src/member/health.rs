@@ -32,6 +32,9 @@ pub(super) struct HealthMonitor {
     /// `None` if stall detection is off.
     timer: Option<HeartbeatTimer>,
     pauses: Pauses,
+    /// Until when this server's pauses are taken for an overload of all. The reports of such an
+    /// overload end one by one, and the last server to recover is no outlier.
+    shared_pauses_until_ms: i64,
     reports: BTreeMap<ServerId, HealthReport>,
     /// The leader that this server accuses between two roles.
     lost_leader: Option<ServerId>,
@@ -72,6 +75,7 @@ impl HealthMonitor {
             base_patience_ms: limits.patience_ms(),
             timer: HeartbeatTimer::start(0, timeout_ms).filter(|_| limits.detects_stalls()),
             pauses: Pauses::new(timeout_ms),
+            shared_pauses_until_ms: i64::MIN,
             reports: BTreeMap::new(),
             lost_leader: None,
             deaf_leader: None,
@@ -180,6 +184,10 @@ impl Member {
                 if notification.state == ServerState::Following {
                     self.second_accusation(now_ms, health.accused);
                 }
+                if health.has_pauses {
+                    self.health.shared_pauses_until_ms =
+                        now_ms.saturating_add(self.health.base_patience_ms);
+                }
                 self.health.reports.insert(from, HealthReport { health, at_ms: now_ms });
             }
             None => _ = self.health.reports.remove(&from),
@@ -211,7 +219,11 @@ impl Member {
         let is_starved_voter = self.is_starved() && self.quorums.is_voter(self.me);
         let complains =
             self.own_health().is_some_and(|own| own.accused.or(own.unheard_by).is_some());
-        if complains || is_starved_voter {
+        // Its voters may have elected another leader, and say so only when they are asked.
+        let awaits_followers = self.leader().is_some()
+            && !self.serves()
+            && now_ms - self.role_began_ms >= self.health.base_patience_ms;
+        if complains || is_starved_voter || awaits_followers {
             self.send_status_to_voters(true, history);
         }
         self.review_health(now_ms, history);
@@ -316,7 +328,7 @@ impl Member {
         self.is_starved()
             && self.serves()
             && self.quorums.is_voter(self.me)
-            && !others().any(|(_, health)| health.has_pauses)
+            && now_ms > self.health.shared_pauses_until_ms
             && self.quorums.is_quorum(serves)
     }
 
@@ -344,12 +356,27 @@ impl Member {
     }
 
     /// The servers that have given way or are accused. One accusation is enough here, so that all
-    /// voters rank the candidates alike.
+    /// voters rank the candidates alike. If the rest are no quorum, those that have merely given way
+    /// keep their rank, since they may have recovered; so does a server that every quorum needs.
     pub(super) fn last_choices(&self, now_ms: i64) -> BTreeSet<ServerId> {
         let own = self.own_health().map(|health| (self.me, health));
-        let named = |(server, health): (ServerId, Health)| {
-            health.accused.into_iter().chain(health.is_last_choice.then_some(server))
+        let reports = || self.health.recent(now_ms, HOLD_DOWN_MS).chain(own);
+        let accused = || reports().filter_map(|(_, health)| health.accused);
+        let gave_way = reports().filter(|(_, health)| health.is_last_choice);
+        let all: BTreeSet<_> = gave_way.map(|(server, _)| server).chain(accused()).collect();
+        if self.has_quorum_without(|voter| all.contains(&voter)) {
+            return all;
+        }
+        accused().filter(|server| self.has_quorum_without(|voter| voter == *server)).collect()
+    }
+
+    /// Whether a quorum of the other voters may be running. Only those that report their health count:
+    /// Java servers know no last choice, and would rank the candidates differently.
+    fn has_quorum_without(&self, is_left_out: impl Fn(ServerId) -> bool) -> bool {
+        let counts = |voter| {
+            voter == self.me
+                || (self.health.reports.contains_key(&voter) && !self.election.is_down(voter))
         };
-        self.health.recent(now_ms, HOLD_DOWN_MS).chain(own).flat_map(named).collect()
+        self.quorums.is_quorum(|voter| !is_left_out(voter) && counts(voter))
     }
 }
