@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 /// The user id of the process at `peer` that is connected to `own`. `None` if that socket is not on
-/// this machine, or is already closed.
+/// this machine, is already closed, or may be of an account outside this user namespace.
 #[cfg(target_os = "linux")]
 pub fn socket_owner(peer: SocketAddr, own: SocketAddr) -> Option<u32> {
     use rustix::net::{self, AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
@@ -16,8 +16,18 @@ pub fn socket_owner(peer: SocketAddr, own: SocketAddr) -> Option<u32> {
     // The kernel has answered by the time that `send` returns.
     let mut reply = [0; 512];
     let (length, _) = net::recv(&socket, &mut reply, RecvFlags::DONTWAIT).ok()?;
-    sock_diag::owner(&reply[..length])
+    sock_diag::owner(&reply[..length]).filter(|uid| Some(*uid) != *UNMAPPED_UID)
 }
+
+/// The user id under which the kernel shows every account that this user namespace lacks. `None` if it
+/// has them all.
+#[cfg(target_os = "linux")]
+static UNMAPPED_UID: std::sync::LazyLock<Option<u32>> = std::sync::LazyLock::new(|| {
+    const NOBODY: u32 = 65534;
+    let read = |path| std::fs::read_to_string(path).unwrap_or_default();
+    let has_all = read("/proc/self/uid_map").split_whitespace().eq(["0", "0", "4294967295"]);
+    (!has_all).then(|| read("/proc/sys/kernel/overflowuid").trim().parse().unwrap_or(NOBODY))
+});
 
 /// The user id of the process at `peer`, which is unknown on this system.
 #[cfg(not(target_os = "linux"))]

@@ -109,8 +109,8 @@ fn explain(error: Error) -> Failure {
     let message = match error.code() {
         ErrorCode::NoAuth => {
             "only an administrator may change limits, or read protected ones; pass --auth for the \
-             super user or for a user with the capability operate. The server's log has the exact \
-             reason"
+             super user or for a user with the capability operate. Without either, run it on the \
+             server's machine as root or as the server's user. The server's log has the exact reason"
         }
         ErrorCode::SystemError => {
             "the server refuses this client, probably for a limit of connections; pass --auth \

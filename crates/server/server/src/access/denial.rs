@@ -21,7 +21,7 @@ pub enum Denial {
     )]
     NotLocal,
     #[error(
-        "users and roles are not for every account of this machine. On Linux, run it as root or as \
+        "this account of the server's machine may not do that. On Linux, run it as root or as \
          the server's user; or {SUPER_USER}"
     )]
     OtherAccount,

@@ -141,9 +141,10 @@ impl Policy {
         let root = self.root_acl(root.ok_or(Denial::Loading)?);
         let is_named = caller.own_ids().any(|id| root.names(&self.rules, id));
         let is_local = caller.origin.is_local() && !self.requires_authentication();
-        // Roles pass node ACLs, so they are not for an application that merely shares the machine.
-        let is_trusted = is_local
-            && (capability != Capability::Administer || caller.origin == Origin::ServerAccount);
+        // An application that merely shares the machine may change no more than Java would let it.
+        let exceeds_java = interface != Interface::JavaCommand
+            && matches!(capability, Capability::Operate | Capability::Administer);
+        let is_trusted = is_local && (!exceeds_java || caller.origin == Origin::ServerAccount);
         if is_named && (is_trusted || self.trusts_open_root || interface == Interface::JavaCommand)
         {
             return Ok(Grant::RootAcl);
@@ -328,25 +329,26 @@ mod tests {
         };
         assert_eq!(outcome(&policy(), Remote), Err(Denial::OnlyNamed));
         assert_eq!(outcome(&policy(), Proxy), Err(Denial::OnlyNamed));
-        assert_eq!(outcome(&policy(), Local), Ok(Grant::RootAcl));
+        assert_eq!(outcome(&policy(), ServerAccount), Ok(Grant::RootAcl));
         let trusting = Policy { trusts_open_root: true, ..policy() };
         assert_eq!(outcome(&trusting, Remote), Ok(Grant::RootAcl));
         let mut enforcing = policy();
         enforcing.rules.enforced_schemes = vec!["digest".into()];
-        assert_eq!(outcome(&enforcing, Local), Err(Denial::OnlyNamed));
+        assert_eq!(outcome(&enforcing, ServerAccount), Err(Denial::OnlyNamed));
     }
 
     #[test]
-    fn users_and_roles_are_not_for_other_accounts_of_the_own_machine() {
+    fn roles_members_and_limits_are_not_for_other_accounts_of_the_own_machine() {
         let ids = [id("digest eve:x")];
         for (root, grant) in [(OPEN, Grant::OwnMachine), (&["31 digest eve:x"], Grant::RootAcl)] {
-            let outcome = |origin| {
+            let outcome = |origin, capability| {
                 let caller = Principal { ids: &ids, address: [127, 0, 0, 1].into(), origin };
-                let capability = Capability::Administer;
                 policy().authorize(caller, capability, Interface::Oxkeeper, Some(&acl(root)))
             };
-            assert_eq!(outcome(Local), Err(Denial::OtherAccount));
-            assert_eq!(outcome(ServerAccount), Ok(grant));
+            for capability in [Capability::Administer, Capability::Operate] {
+                assert_eq!(outcome(Local, capability), Err(Denial::OtherAccount));
+                assert_eq!(outcome(ServerAccount, capability), Ok(grant));
+            }
         }
     }
 

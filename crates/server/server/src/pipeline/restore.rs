@@ -72,7 +72,7 @@ pub(crate) struct Restore<'a> {
     pub(crate) core: &'a CoreHandle,
     pub(crate) snap_dir: &'a Path,
     pub(crate) io_threads: u16,
-    /// False for a caller whom only the ACL of `/` names.
+    /// Whether the snapshot may bring other users, roles and limits.
     pub(crate) is_administrator: bool,
 }
 
