@@ -370,13 +370,13 @@ impl Member {
         accused().filter(|server| self.has_quorum_without(|voter| voter == *server)).collect()
     }
 
-    /// Whether a quorum of the other voters may be running. Only those that report their health count:
-    /// Java servers know no last choice, and would rank the candidates differently.
+    /// Whether the other voters are a quorum. Those that report no health, as Java, do not count: they
+    /// know no last choice, and would rank the candidates differently.
     fn has_quorum_without(&self, is_left_out: impl Fn(ServerId) -> bool) -> bool {
-        let counts = |voter| {
-            voter == self.me
-                || (self.health.reports.contains_key(&voter) && !self.election.is_down(voter))
+        let reports_no_health = |voter| {
+            let report = self.peers.last(voter);
+            report.is_some_and(|it| it.status.as_ref().and_then(|status| status.health).is_none())
         };
-        self.quorums.is_quorum(|voter| !is_left_out(voter) && counts(voter))
+        self.quorums.is_quorum(|voter| !is_left_out(voter) && !reports_no_health(voter))
     }
 }
