@@ -98,12 +98,16 @@ impl Looking {
         self.floor = Some(self.own.history_end);
     }
 
-    /// Changes the excluded candidates within the round, unless that would reorder a vote of it.
+    /// Changes the excluded candidates within the round, unless that would reorder a vote of it. The
+    /// present proposal may rise: a new round would void the votes of those that have just chosen it.
     pub(super) fn try_exclude(&mut self, excluded: BTreeSet<ServerId>) -> bool {
-        let has_vote = |server: &ServerId| {
+        let reorders = |server: &ServerId| {
+            if *server == self.proposal.leader {
+                return excluded.contains(server);
+            }
             *server == self.me || self.received.values().any(|it| it.vote.leader == *server)
         };
-        let keeps_order = !self.excluded.symmetric_difference(&excluded).any(has_vote);
+        let keeps_order = !self.excluded.symmetric_difference(&excluded).any(reorders);
         if keeps_order {
             self.excluded = excluded;
         }
@@ -348,6 +352,20 @@ mod tests {
                 assert_eq!(looking.proposal.leader, candidate);
                 assert_eq!(looking.round(), 2, "it begins one new round, and no more");
             }
+        }
+    }
+
+    #[test]
+    fn within_a_round_the_proposal_may_rise_but_not_fall() {
+        let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
+        let candidate = ServerId(3);
+        // The second is an observer, whose own vote is not among those received.
+        for me in [candidate, ServerId(4)] {
+            let end = Some(HistoryEnd::default());
+            let mut looking = Looking::new(me, end, &quorums, 1, BTreeSet::from([candidate]));
+            looking.proposal.leader = candidate;
+            assert!(looking.try_exclude(BTreeSet::new()));
+            assert!(!looking.try_exclude(BTreeSet::from([candidate])));
         }
     }
 }

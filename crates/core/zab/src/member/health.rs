@@ -371,7 +371,8 @@ impl Member {
     }
 
     /// Whether the other voters are a quorum. Those that report no health, as Java, do not count: they
-    /// know no last choice, and would rank the candidates differently.
+    /// know no last choice, and would rank the candidates differently. A voter that is down does count,
+    /// because a last choice can still vote in its place.
     fn has_quorum_without(&self, is_left_out: impl Fn(ServerId) -> bool) -> bool {
         let reports_no_health = |voter| {
             let report = self.peers.last(voter);
