@@ -98,20 +98,22 @@ impl Looking {
         self.floor = Some(self.own.history_end);
     }
 
-    /// Changes the excluded candidates within the round, unless that would reorder a vote of it. The
-    /// present proposal may rise: a new round would void the votes of those that have just chosen it.
+    /// Changes the excluded candidates within the round, if the present proposal stays the best of its
+    /// votes. A needless new round would void the votes of those that have just chosen that proposal.
     pub(super) fn try_exclude(&mut self, excluded: BTreeSet<ServerId>) -> bool {
-        let reorders = |server: &ServerId| {
-            if *server == self.proposal.leader {
-                return excluded.contains(server);
-            }
-            *server == self.me || self.received.values().any(|it| it.vote.leader == *server)
+        let proposed = self.proposal.leader;
+        let has_vote = |server: ServerId| {
+            server == self.me || self.received.values().any(|it| it.vote.leader == server)
         };
-        let keeps_order = !self.excluded.symmetric_difference(&excluded).any(reorders);
-        if keeps_order {
+        let rival_rises =
+            self.excluded.difference(&excluded).any(|it| *it != proposed && has_vote(*it));
+        // A server that falls itself needs `keep_own_history` from its first vote on.
+        let falls = excluded.difference(&self.excluded).any(|it| [proposed, self.me].contains(it));
+        let stays_best = !rival_rises && !falls;
+        if stays_best {
             self.excluded = excluded;
         }
-        keeps_order
+        stays_best
     }
 
     /// Whether to send the current round to an observer or a server in an older round. A server
@@ -367,5 +369,17 @@ mod tests {
             assert!(looking.try_exclude(BTreeSet::new()));
             assert!(!looking.try_exclude(BTreeSet::from([candidate])));
         }
+    }
+
+    #[test]
+    fn within_a_round_a_rival_may_fall_but_not_rise() {
+        let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
+        let (rival, history_end) = (ServerId(1), HistoryEnd::default());
+        let mut looking =
+            Looking::new(ServerId(3), Some(history_end), &quorums, 1, BTreeSet::new());
+        let vote = Vote { leader: rival, history_end, round: 1 };
+        looking.take(&quorums, rival, Ballot { vote, state: ServerState::Looking, version: 2 });
+        assert!(looking.try_exclude(BTreeSet::from([rival])));
+        assert!(!looking.try_exclude(BTreeSet::new()));
     }
 }

@@ -323,8 +323,7 @@ impl Election {
         self.process(now_ms, from, notification);
     }
 
-    /// Notes who is isolated. The ranking of votes may change only between rounds, so a change
-    /// begins a new round.
+    /// Notes who is isolated. A change can reorder the votes, so it begins a new round.
     fn update_connectivity(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
         self.connectivity.heard(from);
@@ -516,7 +515,7 @@ impl Election {
         }
         self.readmit_disputed();
         if self.exclusions_changed(now_ms) {
-            // Candidates are tried again; votes may only change their order between rounds.
+            // Candidates are tried again. That can reorder the votes, which takes a new round.
             return self.restart(now_ms);
         }
         let Phase::Looking(looking, _) = &mut self.phase else { return };
