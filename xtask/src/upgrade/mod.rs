@@ -20,9 +20,10 @@ struct Release {
     has_backups_and_limits: bool,
 }
 
-const RELEASES: [Release; 2] = [
+const RELEASES: [Release; 3] = [
     Release { commit: "d273eac", has_backups_and_limits: false },
     Release { commit: "31c78c9a", has_backups_and_limits: true },
+    Release { commit: "5ca5dab5", has_backups_and_limits: true },
 ];
 const CLIENTS: usize = 4;
 /// How long each mixture of releases is under load.
