@@ -2,7 +2,7 @@
 
 use admin_types::events::EventType;
 use command_line::{Moment, Outcome, Output, TargetArgs};
-use ops::reports::incidents::{event_line, events, events_json, events_query, remark};
+use ops::reports::incidents::{event_line, events, events_json, events_query, remarks, scope};
 
 use crate::reports::{Ensemble, require_one};
 
@@ -12,8 +12,8 @@ Examples:
   oxkeeper events --since 12h --type election    the elections of last night, with their causes
   oxkeeper events --json                         one JSON object
 
-Each server keeps up to 1,000 events in memory, until its restart. It needs an administrator.
-Without a quorum, it shows the servers whose admin port this machine can reach.";
+Each server keeps up to 1,000 events, also through a restart. It needs an administrator, and
+works without a quorum.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -47,9 +47,13 @@ impl Args {
                 && (self.types.is_empty() || self.types.contains(&event.kind))
         });
         let lines = Vec::from_iter(events.iter().map(event_line));
-        let text = if lines.is_empty() { "No events.".to_owned() } else { lines.join("\n") };
+        let text = if lines.is_empty() {
+            format!("No events{}.", scope(&answers))
+        } else {
+            lines.join("\n")
+        };
         output.result(text, &events_json(&answers, &events))?;
-        answers.iter().filter_map(remark).for_each(|remark| output.note(&remark));
+        remarks(&answers).iter().for_each(|remark| output.note(remark));
         Ok(0)
     }
 }

@@ -17,7 +17,7 @@ const EXAMPLES: &str = "\
 Examples:
   oxkeeper history /app/config                     each version: when, by whom, and the difference
   oxkeeper history /app/config --json              the same with the whole data of each version
-  oxkeeper history /app/secret --admin zk1:8080 --auth digest:user:password";
+  oxkeeper history /app/secret --servers zk1:2181 --auth digest:user:password";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -37,7 +37,7 @@ impl Args {
         let wanted = Selection { path, is_one_node: true, with_data: true, ..Selection::default() };
         let mut versions = Versions { is_json: output.is_json, previous: String::new() };
         match (
-            self.source.print(&self.target, &wanted, &mut versions, output)?,
+            self.source.print(&self.target, &wanted, &mut versions, output)?.count,
             self.source.stored(),
         ) {
             (0, Some(from)) => {

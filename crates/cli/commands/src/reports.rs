@@ -1,4 +1,5 @@
-//! Finds the members of the ensemble, and asks them all at once.
+//! Asks all members of the ensemble at once: the named ones, and through one of them the others. A
+//! member that cannot be reached that way, such as one of an earlier release, is asked directly.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,22 +11,20 @@ use command_line::{
     CLEANUP_TIMEOUT, ClientPort, Connection, Failure, Output, Target, parse_servers,
 };
 use futures_util::future::join_all;
-use ops::admin_port::{AdminClient, Url};
+use ops::admin_port::{AdminClient, Url, server_name, through};
 use ops::reports::load::Answer;
-use ops::reports::source::{Question, Source};
+use ops::reports::source::{NO_ROUTE, Question, Source};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// For finding the admin port of a server that accepts no session.
+/// For finding the HTTP routes of a server.
 const ADMIN_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
 const PORT_UNKNOWN: &str = "its client port is not in the server list; name it in --servers";
 
 /// The servers that the user has named, and the others that they know of.
 pub(crate) struct Ensemble {
-    /// Finds the admin port of a server that gives no session; `None` if only client ports are
-    /// used.
-    target: Option<Target>,
+    target: Target,
     port: ClientPort,
     output: Output,
     admin: Option<AdminClient>,
@@ -33,6 +32,14 @@ pub(crate) struct Ensemble {
     named: Vec<String>,
     /// The sessions by address, which are kept for the next round.
     connections: BTreeMap<String, Connection>,
+    /// The HTTP routes of the server that passes requests on, once they are found.
+    relay: Option<Relay>,
+}
+
+struct Relay {
+    /// As in the server's [`Answer`].
+    address: String,
+    routes: Option<(AdminClient, Url)>,
 }
 
 /// A server to ask, or why it cannot be asked.
@@ -44,33 +51,34 @@ struct Contact {
 impl Ensemble {
     pub async fn new(target: &Target, output: Output) -> Result<Self, Failure> {
         if !target.prefers_admin() {
-            let ensemble = Ensemble::at(target.client_port(output).await?, output)?;
-            return Ok(Ensemble { target: Some(target.clone()), ..ensemble });
+            return Ensemble::at(target, target.client_port(output).await?, output);
         }
         // The other members are asked at their client ports, if those can be reached.
-        let port = target.clone().for_history().client_port(output).await;
+        let port = target.clone().by_admin_port().await?.client_port(output).await;
         let port = port.or_else(|_| target.client_port_at("", false))?;
         let admin = Some(target.admin().await?);
         Ok(Ensemble {
-            target: Some(target.clone()),
+            target: target.clone(),
             port,
             output,
             admin,
             named: Vec::new(),
             connections: BTreeMap::new(),
+            relay: None,
         })
     }
 
-    /// An ensemble that is asked at its client ports only.
-    pub fn at(port: ClientPort, output: Output) -> Result<Self, Failure> {
+    /// An ensemble whose named servers are the client ports of `port`.
+    pub fn at(target: &Target, port: ClientPort, output: Output) -> Result<Self, Failure> {
         let named = parse_servers(&port.servers)?.iter().map(Server::to_string).collect();
         let mut ensemble = Ensemble {
-            target: None,
+            target: target.clone(),
             port,
             output,
             admin: None,
             named,
             connections: BTreeMap::new(),
+            relay: None,
         };
         for address in ensemble.named.clone() {
             ensemble.client(&address)?;
@@ -94,11 +102,14 @@ impl Ensemble {
             contacts.push(self.client_port(&address));
         }
         let mut answers = self.ask_all(contacts, question).await;
+        let unreached = self.ask_through_member(&mut answers, question).await;
         // A named server that is down may be any of the members that seem to be missing.
         let mut unidentified = answers.iter().filter(|answer| answer.id.is_none()).count();
         let mut contacts = Vec::new();
         let mut ids = Vec::new();
-        for (member, address) in missing_members(&answers) {
+        let mut missing = members(&answers);
+        missing.retain(|(member, _)| answers.iter().all(|answer| answer.id != Some(member.id)));
+        for (member, address) in missing {
             let same = answers.iter_mut().find(|answer| Some(&answer.address) == address.as_ref());
             match (same, address) {
                 (Some(same), _) if same.id.is_none() => same.id = Some(member.id),
@@ -116,10 +127,64 @@ impl Ensemble {
                 _ => Answer { id: Some(id), ..answer },
             });
         }
+        // The other member's cause is the one to mend; the direct attempt may only lack a login.
+        for answer in answers.iter_mut().filter(|answer| answer.report.is_err()) {
+            if let Some(why) = answer.id.and_then(|id| unreached.get(&id)) {
+                answer.report = Err(why.clone());
+            }
+        }
         answers.sort_by_key(|answer| (answer.id.is_none(), answer.id, answer.report.is_err()));
         // One member may have been named twice. Standalone servers all have the id 0.
         answers.dedup_by(|later, first| later.id == first.id && later.id.is_some_and(|id| id != 0));
         answers
+    }
+
+    /// Adds the reports that are still missing. Returns why members have given none.
+    async fn ask_through_member(
+        &mut self,
+        answers: &mut Vec<Answer>,
+        question: &Question,
+    ) -> BTreeMap<i64, String> {
+        let mut unreached = BTreeMap::new();
+        let has_reported =
+            |id| answers.iter().any(|answer| answer.id == Some(id) && answer.report.is_ok());
+        let mut members = members(answers);
+        members.retain(|(member, _)| !has_reported(member.id));
+        if members.is_empty() {
+            return unreached;
+        }
+        let Some((admin, url)) = self.relay(answers).await else { return unreached };
+        let ask = |(member, address): &(Member, Option<String>)| {
+            let address = address.clone().unwrap_or_else(|| member.host.clone());
+            Source::AdminPort(admin.clone(), through(&url, member.id)).ask(address, question)
+        };
+        for ((member, _), answer) in members.iter().zip(join_all(members.iter().map(ask)).await) {
+            match answer.report {
+                Ok(_) => {
+                    answers.retain(|other| other.report.is_ok() || other.address != answer.address);
+                    answers.push(answer);
+                }
+                Err(why) if why == NO_ROUTE => {}
+                Err(why) => drop(unreached.insert(member.id, why)),
+            }
+        }
+        unreached
+    }
+
+    /// The routes of the first server that has reported.
+    pub async fn relay(&mut self, answers: &[Answer]) -> Option<(AdminClient, Url)> {
+        let has_reported = |address: &str| {
+            answers.iter().any(|answer| answer.address == address && answer.report.is_ok())
+        };
+        if let Some(admin) = &self.admin {
+            let url = admin.urls().iter().find(|url| has_reported(&server_name(url)))?;
+            return Some((admin.clone(), url.clone()));
+        }
+        if self.relay.as_ref().is_none_or(|relay| !has_reported(&relay.address)) {
+            let address = self.named.iter().find(|address| has_reported(address))?.clone();
+            self.relay = Some(Relay { routes: self.routes_of(&address).await, address });
+        }
+        self.relay.as_ref()?.routes.clone()
     }
 
     pub async fn close(&self) {
@@ -134,7 +199,7 @@ impl Ensemble {
     fn admin_ports(&self) -> Vec<Contact> {
         let Some(admin) = &self.admin else { return Vec::new() };
         let source = |url: &Url| Contact {
-            address: url.origin().ascii_serialization(),
+            address: server_name(url),
             source: Ok(Source::AdminPort(admin.clone(), url.clone())),
         };
         admin.urls().iter().map(source).collect()
@@ -167,13 +232,13 @@ impl Ensemble {
             Err(failure) => Answer { id: None, address, report: Err(failure.message) },
         };
         // A server without a quorum gives no session and has no load. That is when its events are
-        // needed most, and its admin port still has them.
+        // needed most, and its HTTP routes still have them.
         if answer.report.is_err()
             && question.query.topic != Topic::Load
             && self.is_disconnected(&answer.address)
-            && let Some(admin) = self.admin_port_of(&answer.address).await
+            && let Some((admin, url)) = self.routes_of(&answer.address).await
         {
-            return admin.ask(answer.address, question).await;
+            return Source::AdminPort(admin, url).ask(answer.address, question).await;
         }
         answer
     }
@@ -183,17 +248,20 @@ impl Ensemble {
         connection.source.client().state() != client::State::Connected
     }
 
-    async fn admin_port_of(&self, address: &str) -> Option<Source> {
-        let target = self.target.as_ref()?.at(address);
+    async fn routes_of(&self, address: &str) -> Option<(AdminClient, Url)> {
+        let target = self.target.at(address);
+        if target.reads_tls_pipe() {
+            return None;
+        }
         let admin = timeout(ADMIN_SEARCH_TIMEOUT, target.admin()).await.ok()?.ok()?;
         let url = admin.urls().first()?.clone();
-        Some(Source::AdminPort(admin, url))
+        Some((admin, url))
     }
 }
 
-/// The members that have not answered, with their client address. Where the server list has no
+/// All members, with their client address. Where the server list has no
 /// port, a member on another host is taken to use the same as the reporting server.
-fn missing_members(answers: &[Answer]) -> Vec<(Member, Option<String>)> {
+fn members(answers: &[Answer]) -> Vec<(Member, Option<String>)> {
     let Some(report) = answers.iter().find_map(|answer| answer.report.as_ref().ok()) else {
         return Vec::new();
     };
@@ -205,17 +273,15 @@ fn missing_members(answers: &[Answer]) -> Vec<(Member, Option<String>)> {
         let port = member.client_port.or(same_port);
         (member.clone(), port.map(|port| Server { host: member.host.clone(), port }.to_string()))
     };
-    let is_missing = |member: &&Member| answers.iter().all(|answer| answer.id != Some(member.id));
-    report.members.iter().filter(is_missing).map(with_address).collect()
+    report.members.iter().map(with_address).collect()
 }
 
 /// Fails unless a server has reported.
 pub(crate) fn require_one(answers: &[Answer]) -> Result<(), Failure> {
-    let reason = |answer: &Answer| {
-        answer.report.as_ref().err().map(|why| format!("{}: {why}", answer.address))
-    };
-    match answers.iter().map(reason).collect::<Option<Vec<_>>>() {
-        Some(reasons) => Err(Failure::new(format!("no server reports. {}", reasons.join(". ")))),
+    match answers.iter().map(Answer::problem).collect::<Option<Vec<_>>>() {
+        Some(reasons) => {
+            Err(Failure::new(format!("no server reports. {}", ops::said_once(reasons))))
+        }
         None => Ok(()),
     }
 }

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::io::{IsTerminal, stdin};
 
+use admin_types::sessions::{List, Session};
 use command_line::prompt::confirm;
 use command_line::{
     Failure, FailureKind, Outcome, Output, Target, TargetArgs, escape_controls, parse_servers,
 };
 use futures_util::future::join_all;
-use ops::admin_port::{self, AdminClient, Error, Method, Url};
-use serde::{Deserialize, Serialize};
+use ops::admin_port::{self, AdminClient, Error, Method, Url, server_name, through};
 use serde_json::{Value, json};
 
 const EXAMPLES: &str = "\
@@ -17,7 +17,6 @@ Examples:
   oxkeeper session list
   oxkeeper session close 0x1000a3f20001   its ephemeral nodes go, and its client sees an expiry
 
-A session's address is known to the server that it is connected to, so name all servers.
 `oxkeeper top --owner PATH` names the session behind a node. It needs an administrator.";
 
 #[derive(Debug, clap::Args)]
@@ -46,21 +45,6 @@ enum Action {
     },
 }
 
-#[derive(Deserialize)]
-struct List {
-    sessions: Vec<Session>,
-}
-
-#[derive(Deserialize, Serialize)]
-struct Session {
-    session: String,
-    timeout_ms: u32,
-    local: bool,
-    ephemerals: u64,
-    server: Option<i64>,
-    address: Option<String>,
-}
-
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
@@ -71,7 +55,7 @@ impl Args {
         };
         let Action::Close { id, yes } = &self.action else {
             let print =
-                |(_, session): &(&Url, Session)| output.result(session.line(), &json!(session));
+                |(_, session): &(&Url, Session)| output.result(line(session), &json!(session));
             return sessions.values().try_for_each(print).map(|()| 0);
         };
         let Some((server, session)) = sessions.get(id) else {
@@ -93,6 +77,12 @@ impl Args {
         } else {
             output.note(&plan);
         }
+        // Only its own server knows a local session.
+        let server = &match (session.server.filter(|_| session.local), admin.servers(server).await)
+        {
+            (Some(member), Ok(_)) => through(server, member),
+            _ => (*server).clone(),
+        };
         let request =
             admin.request(Method::POST, server, "/sessions/close").query(&[("session", id)]);
         let closed: Value = admin_port::json(AdminClient::send(server, request).await?).await?;
@@ -100,14 +90,12 @@ impl Args {
     }
 }
 
-impl Session {
-    fn line(&self) -> String {
-        let Session { session, timeout_ms, ephemerals, .. } = self;
-        let mut line = format!("{session} timeout={timeout_ms}ms ephemerals={ephemerals}");
-        line.extend(self.server.map(|server| format!(" server={server}")));
-        line.extend(self.address.iter().map(|address| format!(" address={address}")));
-        escape_controls(&(line + if self.local { " local" } else { "" }))
-    }
+fn line(row: &Session) -> String {
+    let Session { session, timeout_ms, ephemerals, .. } = row;
+    let mut line = format!("{session} timeout={timeout_ms}ms ephemerals={ephemerals}");
+    line.extend(row.server.map(|server| format!(" server={server}")));
+    line.extend(row.address.iter().map(|address| format!(" address={address}")));
+    escape_controls(&(line + if row.local { " local" } else { "" }))
 }
 
 /// By id, each with the server that knows most about it.
@@ -122,8 +110,12 @@ async fn list<'a>(
     };
     let mut sessions = BTreeMap::new();
     let mut errors = Vec::new();
-    for answer in join_all(admin.urls().iter().map(ask)).await {
-        let Ok((server, list)) = answer.map_err(|error| errors.push(error)) else { continue };
+    let mut missing = BTreeMap::new();
+    for (url, answer) in admin.urls().iter().zip(join_all(admin.urls().iter().map(ask)).await) {
+        let Ok((server, list)) = answer.map_err(|error| errors.push((url, error))) else {
+            continue;
+        };
+        missing.extend(list.missing);
         for session in list.sessions {
             if session.address.is_some() || !sessions.contains_key(&session.session) {
                 sessions.insert(session.session.clone(), (server, session));
@@ -131,9 +123,18 @@ async fn list<'a>(
         }
     }
     if errors.len() == admin.urls().len() {
-        return Err(errors.remove(0).into());
+        let (_, first) = errors.remove(0);
+        return Err(first.into());
     }
-    errors.iter().for_each(|error| output.note(&error.to_string()));
+    // An earlier release answers only if it is named.
+    missing.retain(|id, _| sessions.values().all(|(_, session)| session.server != Some(*id)));
+    let named = errors.iter().map(|(url, error)| (server_name(url), error.cause()));
+    let problems = ops::said_once(
+        named.chain(missing.into_iter().map(|(id, why)| (format!("server {id}"), why))),
+    );
+    if !problems.is_empty() {
+        output.note(&format!("addresses and local sessions may be missing. {problems}"));
+    }
     Ok(sessions)
 }
 

@@ -7,6 +7,8 @@ pub mod limits;
 pub mod members;
 pub mod query;
 pub mod report;
+pub mod routes;
+pub mod sessions;
 pub mod slow;
 mod tenant;
 pub mod txn_header;

@@ -139,6 +139,12 @@ impl Query {
         pairs
     }
 
+    /// The route with its parameters.
+    pub fn to_target(&self) -> String {
+        let mut parameters = form_urlencoded::Serializer::new(String::new());
+        format!("{ROUTE}?{}", parameters.extend_pairs(self.pairs()).finish())
+    }
+
     /// Parses a path that [`is_node`]. The value of `owner` is all the rest, without escapes; the
     /// others are encoded as in a URL.
     pub fn from_node(path: &str) -> Result<Self, String> {

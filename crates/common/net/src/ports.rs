@@ -26,6 +26,10 @@ pub struct Ports {
     pub process: String,
     /// Its `myid`.
     pub id: Option<i64>,
+    /// The same for all members of an ensemble; `None` if the server does not know or tell it.
+    pub ensemble: Option<String>,
+    /// Whether its client ports serve the routes of the admin server.
+    pub has_routes: bool,
     /// Whether it was started as an observer.
     pub is_observer: bool,
     /// `clientPort`
@@ -46,6 +50,18 @@ impl Ports {
     /// On the admin port.
     pub const ROUTE: &str = "/ports";
 
+    /// Whether two servers are of one ensemble; `None` if their answers do not show it.
+    pub fn is_of_same_ensemble(&self, other: &Ports) -> Option<bool> {
+        if self.process == other.process {
+            return Some(true);
+        }
+        // A server without an id is standalone. Copied data has the ensemble id of its original.
+        if self.id.is_none() || other.id.is_none() || self.id == other.id {
+            return Some(false);
+        }
+        Some(self.ensemble.as_ref()? == other.ensemble.as_ref()?)
+    }
+
     /// Finds the line in an answer. Unknown fields are ignored.
     pub fn parse(answer: &str) -> Option<Self> {
         let line = Srvr(answer).field(LABEL)?;
@@ -60,6 +76,8 @@ impl Ports {
         Some(Ports {
             process: value("process")?.to_owned(),
             id: value("id").and_then(|id| id.parse().ok()),
+            ensemble: value("ensemble").map(str::to_owned),
+            has_routes: value("routes") == Some("client"),
             is_observer: value("role") == Some("observer"),
             client: port("client"),
             secure_client: port("secureClient"),
@@ -83,6 +101,8 @@ impl fmt::Display for Ports {
         }
         let digest = self.has_equal_digest.map(|it| if it { "equal" } else { "differs" });
         digest.map_or(Ok(()), |digest| write!(f, " digest={digest}"))?;
+        self.ensemble.as_ref().map_or(Ok(()), |id| write!(f, " ensemble={id}"))?;
+        f.write_str(if self.has_routes { " routes=client" } else { "" })?;
         writeln!(f)
     }
 }
@@ -96,6 +116,8 @@ mod tests {
         let ports = Ports {
             process: "1f".into(),
             id: Some(2),
+            ensemble: Some("2a".into()),
+            has_routes: true,
             is_observer: true,
             has_equal_digest: Some(false),
             client: Some(Port { host: None, number: 2181 }),

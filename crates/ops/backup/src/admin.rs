@@ -71,6 +71,25 @@ impl Status {
     pub fn predates_port_discovery(&self) -> bool {
         self.clock.is_none()
     }
+
+    /// Whether no other member can have an older snapshot.
+    pub fn has_whole_history(&self) -> bool {
+        self.is_standalone || self.snapshots.first().is_some_and(|first| first.0 == Zxid::ZERO)
+    }
+
+    pub fn begins_before(&self, other: &Status) -> bool {
+        let start =
+            |status: &Status| status.snapshots.first().map_or(status.applied, |first| first.0);
+        start(self) < start(other)
+    }
+
+    /// Whether this is a sound member of the ensemble of `other`, and has applied as much.
+    pub fn can_stand_for(&self, other: &Status) -> bool {
+        !self.is_standalone
+            && self.ensemble == other.ensemble
+            && self.digest_mismatch.is_none()
+            && self.applied >= other.applied
+    }
 }
 
 impl Admin {
@@ -79,7 +98,12 @@ impl Admin {
     }
 
     pub fn name(&self) -> String {
-        self.url.origin().ascii_serialization()
+        admin_port::server_name(&self.url)
+    }
+
+    pub fn other_members(&self) -> Vec<Self> {
+        let urls = wait_for(self.client.other_members(&self.url));
+        urls.into_iter().map(|url| Admin { client: self.client.clone(), url }).collect()
     }
 
     pub fn status(&self, query: &[(&str, String)]) -> Result<Status> {

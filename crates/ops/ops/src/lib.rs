@@ -29,4 +29,4 @@ pub use backoff::Backoff;
 pub use failure::{Failure, FailureKind, code_name, exit_code};
 pub use moment::{Moment, time_text};
 pub use path_checks::{check_local_dir, complete_path, lenient_znode_path, znode_path};
-pub use text::{closest_name, counted, escape_controls};
+pub use text::{closest_name, counted, escape_controls, grouped, said_once};

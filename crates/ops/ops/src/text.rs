@@ -18,9 +18,34 @@ pub fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
+/// Joins the names of the servers that have the same problem. It takes and returns names with problems.
+pub fn grouped(problems: impl IntoIterator<Item = (String, String)>) -> Vec<(String, String)> {
+    let mut groups: Vec<(String, String)> = Vec::new();
+    for (name, problem) in problems {
+        match groups.iter_mut().find(|(_, known)| *known == problem) {
+            Some((names, _)) => *names += &format!(", {name}"),
+            None => groups.push((name, problem)),
+        }
+    }
+    groups
+}
+
+/// Each problem once, after the names of the servers that have it.
+pub fn said_once(problems: impl IntoIterator<Item = (String, String)>) -> String {
+    let sentence = |(names, problem)| format!("{names}: {problem}");
+    Vec::from_iter(grouped(problems).into_iter().map(sentence)).join(". ")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn equal_problems_are_said_once() {
+        let problems = [("a", "refused"), ("b", "down"), ("c", "refused")];
+        let problems = problems.map(|(name, problem)| (name.to_owned(), problem.to_owned()));
+        assert_eq!(said_once(problems), "a, c: refused. b: down");
+    }
 
     #[test]
     fn only_close_names_are_suggested() {

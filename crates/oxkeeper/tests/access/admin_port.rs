@@ -23,7 +23,7 @@ const CLIENTS: &str = "GET /log_level, GET /members, GET /changes, GET /api/ense
     POST /api/import, GET /api/limits, GET /api/recipes, GET /api/{*rest}, POST /api/{*rest}, \
     PUT /api/{*rest}, DELETE /api/{*rest}, GET /commands/connection_stat_reset, \
     GET /commands/observer_connection_stat_reset, GET /commands/set_trace_mask, \
-    GET /commands/stat_reset, GET /api/figures";
+    GET /commands/stat_reset, GET /api/figures, GET /servers";
 const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /api/clients, \
     GET /api/doctor, PUT /log_level, POST /members/reconfig, POST /members/transfer-leader, \
     POST /api/transfer-leader, PUT /api/limits, \
@@ -31,7 +31,7 @@ const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /a
     POST /backup/report, POST /api/undelete, GET /sessions, \
     GET /api/sessions, POST /sessions/close, POST /api/close-session, GET /api/access, \
     POST /api/access, GET /api/access/explain, GET /api/access/refusals, GET /api/events, \
-    GET /api/slow, PUT /api/slow, PUT /slow_threshold";
+    GET /api/slow, PUT /api/slow, PUT /slow_threshold, GET /access_status";
 /// Administrators, and as in Java whoever the ACL of `/` names.
 const JAVA_COMMANDS: &str =
     "GET /commands/snapshot, POST /commands/restore, POST /commands/shed_connections";
@@ -201,4 +201,22 @@ fn only_an_administrator_restores_other_users_or_limits() {
         assert_eq!(restore("digest super:secret"), 200, "{line}");
     }
     site.expect_line(&["Restore failed", "/zookeeper/access", "needs an administrator"]);
+}
+
+#[test]
+fn only_an_administrator_is_told_that_changes_are_hidden() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    super::command::as_super(&["create /vault"]);
+    let feed = |login| {
+        site.ask(
+            "GET /changes?path=/&since=oldest&follow=false&progress=true",
+            login,
+            Place::Remote,
+        )
+        .text()
+    };
+    for (login, is_told) in [(Login::Named, true), (Login::Anonymous, false), (Login::Super, false)]
+    {
+        assert_eq!(feed(login).contains("some changes are hidden"), is_told, "{login:?}");
+    }
 }

@@ -5,6 +5,7 @@
 mod admin_port;
 mod client_port;
 mod command;
+mod forwarded;
 mod logging;
 mod members;
 mod site;
@@ -44,6 +45,7 @@ fn check_table(setup: Setup) {
             };
             let mut found = admin_port::check(&site, login, place, rights);
             if place != Place::Proxy {
+                found.extend(forwarded::check_client_port(&site, login, place));
                 found.extend(client_port::check(&site, login, place, expected));
             }
             faults.extend(found.into_iter().map(|fault| format!("{login:?}, {place:?}: {fault}")));

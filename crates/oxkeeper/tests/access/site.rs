@@ -93,23 +93,47 @@ impl Place {
 
 pub struct Site {
     pub setup: Setup,
-    server: Child,
-    folder: TempDir,
+    /// The first has the usual ports.
+    servers: Vec<(Child, TempDir)>,
     _namespaces: Namespaces,
 }
 
 impl Site {
     /// `None`, with a note, for a user who may not create namespaces.
     pub fn start(setup: Setup, settings: &[&str]) -> Option<Self> {
+        Self::start_all(setup, &[settings])
+    }
+
+    /// An ensemble whose second member has these settings, the client port 2182 and no admin port.
+    pub fn start_pair(setup: Setup, of_second: &[&str]) -> Option<Self> {
+        let list = [
+            "initLimit=10",
+            "syncLimit=5",
+            "server.1=127.0.0.1:2881:3881",
+            "server.2=127.0.0.1:2882:3882",
+        ];
+        let second =
+            [&list[..], &["clientPort=2182", "admin.enableServer=false"], of_second].concat();
+        Self::start_all(setup, &[&list, &second])
+    }
+
+    fn start_all(setup: Setup, of_each: &[&[&str]]) -> Option<Self> {
         let namespaces =
             Namespaces::create(Command::new("unshare").args(["--net", "sh", "-ec", NETWORK]))?;
         let network = File::open(format!("/proc/{}/ns/net", namespaces.pid())).unwrap();
         move_into_link_name_space(network.as_fd(), Some(LinkNameSpaceType::Network)).unwrap();
-        let folder = tempfile::tempdir().unwrap();
-        let log = File::create(folder.path().join("log")).unwrap();
-        let mut command = command(setup, settings, &folder);
-        let server = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
-        let site = Site { setup, server, folder, _namespaces: namespaces };
+        let mut site = Site { setup, servers: Vec::new(), _namespaces: namespaces };
+        for (id, settings) in (1..).zip(of_each) {
+            let folder = tempfile::tempdir().unwrap();
+            if of_each.len() > 1 {
+                fs::create_dir(folder.path().join("data")).unwrap();
+                fs::write(folder.path().join("data/myid"), format!("{id}")).unwrap();
+            }
+            let log = File::create(folder.path().join("log")).unwrap();
+            let mut command = command(setup, settings, &folder);
+            command.stdout(log.try_clone().unwrap()).stderr(log);
+            site.servers.push((command.spawn().unwrap(), folder));
+        }
         site.wait_until("the start", || {
             let address = Place::Local.address(8080);
             TcpStream::connect(address).is_ok() && http::get(address, "/readyz").status == 200
@@ -151,11 +175,15 @@ impl Site {
 
     /// `line` is a method and a target.
     pub fn ask(&self, line: &str, login: Login, place: Place) -> Answer {
+        self.ask_at(8080, line, login, place)
+    }
+
+    pub fn ask_at(&self, port: u16, line: &str, login: Login, place: Place) -> Answer {
         let (method, target) = line.split_once(' ').unwrap();
         let authorization = login.credentials().map(|it| format!("digest {it}"));
         let mut headers = Vec::from_iter(authorization.as_deref().map(|it| ("Authorization", it)));
         headers.extend((place == Place::Proxy).then_some(("X-Forwarded-For", "127.0.0.1")));
-        http::ask(place.address(8080), method, target, &headers, b"")
+        http::ask(place.address(port), method, target, &headers, b"")
     }
 
     /// A connection to the admin port on which these bytes have been sent.
@@ -167,7 +195,8 @@ impl Site {
     }
 
     pub fn log(&self) -> String {
-        fs::read_to_string(self.folder.path().join("log")).unwrap()
+        let (_, folder) = &self.servers[0];
+        fs::read_to_string(folder.path().join("log")).unwrap()
     }
 
     /// Waits for a line that has all these parts.
@@ -189,8 +218,10 @@ impl Site {
 
 impl Drop for Site {
     fn drop(&mut self) {
-        let _ = self.server.kill();
-        let _ = self.server.wait();
+        for (server, _) in &mut self.servers {
+            let _ = server.kill();
+            let _ = server.wait();
+        }
     }
 }
 

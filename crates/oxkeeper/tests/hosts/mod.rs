@@ -10,3 +10,4 @@ mod readme;
 mod target;
 mod terminal;
 mod tls;
+mod workstation;

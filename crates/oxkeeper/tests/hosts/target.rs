@@ -18,7 +18,7 @@ while True:
 "#;
 
 /// Commands that must succeed in this order. `$ROUND` keeps the nodes of each run apart.
-const COMMANDS: &str = r#"
+pub const COMMANDS: &str = r#"
 ox create -p /$ROUND/a v1
 ox set /$ROUND/a v2
 test "$(ox get /$ROUND/a)" = v2

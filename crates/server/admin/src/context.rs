@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use proto::Id;
-use server::control::{Origin, ServerHandle};
+use server::control::{Entrance, Origin, ServerHandle};
 use tls::rustls::pki_types::CertificateDer;
 
 use super::authorization::credentials::CertificateError;
@@ -37,6 +37,10 @@ pub(super) struct Admin {
     pub(super) scrapes: Slots,
     /// Requests that ask all members, with a thread for each member.
     pub(super) member_lists: Slots,
+    /// The lists of this server's ports, with which commands begin.
+    pub(super) port_lists: Slots,
+    /// Requests that another member is answering.
+    pub(super) forwards: Slots,
     /// Leader transfers and reconfigurations, one at a time.
     pub(super) member_changes: Slots,
     /// The connections of administrators' requests that are not closed to make room.
@@ -54,10 +58,12 @@ pub(super) struct Caller {
     pub(super) address: IpAddr,
     pub(super) port: u16,
     pub(super) origin: Origin,
+    pub(super) entrance: Entrance,
+    pub(super) is_secure: bool,
     pub(super) connection: Connection,
     /// The caller's certificate chain; empty if it has presented none.
     pub(super) certificates: Arc<[CertificateDer<'static>]>,
-    /// What the certificates prove; they are validated once for a connection.
+    /// What the connection proves. Certificates are validated once, when this is first needed.
     pub(super) presented_ids: Arc<OnceLock<Result<Vec<Id>, CertificateError>>>,
 }
 
@@ -74,6 +80,8 @@ impl Admin {
             commands: Slots::new(4, 2),
             scrapes: Slots::new(2, 0),
             member_lists: Slots::new(4, 1),
+            port_lists: Slots::new(2, 0),
+            forwards: Slots::new(32, 8),
             member_changes: Slots::new(1, 0),
             reserved_connections: Slots::new(32, 8),
             public_responses: Slots::new(64, 0).per_address(2),

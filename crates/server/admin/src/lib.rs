@@ -3,7 +3,8 @@
 //!
 //! The admin server has its own thread. Commands can block, so they run on a small thread pool;
 //! client requests never wait for them. `router` declares what each route requires of its caller,
-//! and `authorization` enforces it.
+//! and `authorization` enforces it. Requests also arrive through the client ports, and from other
+//! members.
 //!
 //! | path | answer |
 //! | --- | --- |
@@ -15,6 +16,7 @@
 //! | `/changes` | `changes`: the change feed |
 //! | `/log_level` | `diagnostics::log_level`: GET, or PUT to change it |
 //! | `/members/...` | `members`: the server list, leader transfer, reconfiguration |
+//! | `/servers/ID/...` | `members::forward`: a route of another member |
 //! | `/sessions/...` | `sessions`: lists sessions, and closes one |
 //! | any, on the port of `-javaagent` | `jmx`: the page of the JMX exporter |
 //! | `/backup/...` | `backup`: snapshots and transactions for `oxkeeper backup` and `undelete` |

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use admin_types::routes::{ACCESS_STATUS, SERVERS};
 use axum::extract::State;
 use axum::middleware::from_fn_with_state;
 use axum::{Extension, Router};
 use config::Config;
-use rbac::Capability::{Observe, Operate};
+use rbac::Capability::{Administer, Observe, Operate};
 use tracing::warn;
 
 use super::authorization::access::Access;
@@ -15,7 +16,7 @@ use super::authorization::routes::Requirement::{self, Authenticated, Client, Pub
 use super::authorization::routes::{Declaration, Routes};
 use super::commands::{self, dispatch};
 use super::context::Admin;
-use super::diagnostics::{health, load, log_level, metrics, ports, top_paths};
+use super::diagnostics::{access_status, health, load, log_level, metrics, ports, top_paths};
 use super::jmx::Exporter;
 use super::{api, backup, changes, console, members, sessions};
 
@@ -34,6 +35,10 @@ pub fn admin_routes(config: &Config) -> Routes<impl Sized + use<>> {
 /// The routes of the admin port. Commands are not among them, because their prefix may overlap any
 /// route.
 fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin>> {
+    routes_without_console().merge(console::routes(config, client_routes))
+}
+
+fn routes_without_console() -> Routes<Arc<Admin>> {
     let observe = |operation| Requirement::Capability(Observe, operation);
     let operate = |operation| Requirement::Capability(Operate, operation);
     Routes::default()
@@ -55,13 +60,18 @@ fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin>> {
             operate("slowThreshold"),
             load::put_threshold,
         )
+        .route(&format!("GET {SERVERS}"), Authenticated, members::forward::servers)
+        .route(
+            &format!("GET {ACCESS_STATUS}"),
+            Requirement::Capability(Administer, "access"),
+            access_status::get,
+        )
         .route("GET /sessions", sessions::LIST, sessions::list)
         .route("POST /sessions/close", sessions::CLOSE, sessions::close)
         .route("GET /top_paths", observe("topPaths"), top_paths::top)
         .route("GET /changes", Client, changes::get)
         .merge(metrics_routes())
         .merge(backup::routes::routes())
-        .merge(console::routes(config, client_routes))
 }
 
 fn metrics_routes() -> Routes<Arc<Admin>> {
@@ -77,6 +87,11 @@ pub(super) fn router(admin: Arc<Admin>, client_routes: Routes) -> Router {
         .route_layer(from_fn_with_state(admin.clone(), console::guard))
         .fallback(dispatch::command)
         .with_state(admin)
+}
+
+/// The router for the client ports and for other members, without the console and Java's commands.
+pub(super) fn handover_router(admin: Arc<Admin>) -> Router {
+    guarded(&admin, routes_without_console()).with_state(admin)
 }
 
 /// The router of the Prometheus provider's own port.

@@ -5,23 +5,26 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin_types::sessions::{List, Session};
 use axum::Extension;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use futures_util::future::join_all;
 use peer::{Peer, SessionInfo};
 use proto::SessionId;
 use rbac::Capability::{Observe, Operate};
 use serde::Deserialize;
-use serde_json::{Value, json};
-use server::control::ServerHandle;
+use serde_json::json;
+use server::control::{Entrance, ServerHandle};
 use tracing::info;
 
 use super::authorization::access::Access;
 use super::authorization::routes::Requirement;
 use super::context::Admin;
 use super::http::route_error::RouteError;
+use super::members::forward;
 
 pub(super) const LIST: Requirement = Requirement::Capability(Observe, "sessions");
 pub(super) const CLOSE: Requirement = Requirement::Capability(Operate, "closeSession");
@@ -45,41 +48,56 @@ impl SessionQuery {
     }
 }
 
-/// All sessions of the ensemble. Only those that are connected here have an address.
+/// All sessions of the ensemble. Another member is told only what it cannot know itself.
 pub(super) async fn list(
     State(admin): State<Arc<Admin>>,
     Extension(access): Extension<Access>,
 ) -> Response {
+    let others = forward::others(&access);
+    // A member's request takes no slot: two servers that ask each other would wait for ever.
+    let _slot =
+        if others.is_empty() { None } else { Some(admin.member_lists.acquire(&access).await) };
+    let ask = |member: &i64| forward::report::<List>(&access, *member, "/sessions", None);
+    let answers = join_all(others.iter().map(ask)).await;
     let server = admin.server.clone();
     let memory = access.memory();
+    let is_for_member = access.entrance() == Entrance::Member;
     let work = move || {
-        let sessions = query(&server, Peer::sessions)?;
+        let mut sessions = query(&server, Peer::sessions)?;
+        sessions.retain(|session| !is_for_member || session.is_local || session.conn.is_some());
         let reserved = memory.reserve(sessions.len() * SESSION_BYTES);
         let _memory = reserved.map_err(|error| {
             RouteError::new(StatusCode::SERVICE_UNAVAILABLE, error).with("code", "limit")
         })?;
-        let addresses: BTreeMap<_, _> =
-            server.connections().into_iter().map(|conn| (conn.id, conn.address)).collect();
-        let own_id = server
-            .config()
-            .ensemble
-            .my_id
-            .filter(|_| server.config().is_distributed())
-            .map_or(0, |id| id.0);
-        let row = |session: &SessionInfo| {
-            let address = session.conn.and_then(|conn| addresses.get(&conn));
-            json!({
-                "session": session.id.to_string(),
-                "timeout_ms": session.timeout_ms,
-                "local": session.is_local,
-                "ephemerals": server.tree().ephemeral_count_of(session.id),
-                "server": address.map(|_| own_id),
-                "address": address.map(|address| SocketAddr::new(address.ip().to_canonical(), address.port()).to_string()),
-            })
-        };
-        Ok(json!({ "sessions": sessions.iter().map(row).collect::<Value>() }))
+        let mut list = List { sessions: describe(&server, &sessions), ..List::default() };
+        for (member, answer) in others.into_iter().zip(answers) {
+            match answer {
+                Ok(theirs) => list.merge(theirs.sessions),
+                Err(error) => drop(list.missing.insert(member, error.message())),
+            }
+        }
+        Ok(json!(list))
     };
     admin.commands.answer(&access, work).await
+}
+
+fn describe(server: &ServerHandle, sessions: &[SessionInfo]) -> Vec<Session> {
+    let addresses: BTreeMap<_, _> =
+        server.connections().into_iter().map(|conn| (conn.id, conn.address)).collect();
+    let row = |session: &SessionInfo| {
+        let address = session.conn.and_then(|conn| addresses.get(&conn));
+        let address =
+            address.map(|address| SocketAddr::new(address.ip().to_canonical(), address.port()));
+        Session {
+            session: session.id.to_string(),
+            timeout_ms: session.timeout_ms.into(),
+            local: session.is_local,
+            ephemerals: server.tree().ephemeral_count_of(session.id) as u64,
+            server: (address.is_some() || session.is_local).then(|| server.id()),
+            address: address.map(|address| address.to_string()),
+        }
+    };
+    sessions.iter().map(row).collect()
 }
 
 /// Answers when this server has applied the end of the session.

@@ -9,7 +9,7 @@
 //! [`Reactor`] can take over reading; `stop` waits for it too, so a callback that runs on the
 //! reactor must not call `stop`.
 //!
-//! Invariant: only starting and stopping block the caller.
+//! Invariant: only starting, stopping and [`ElectionPort::forward`] block the caller.
 //!
 //! Invariant: after `stop` returns, nothing is emitted, sent or accepted.
 
@@ -35,7 +35,9 @@ mod tracker;
 mod transfer;
 
 pub use accept::PortError;
-pub use election::{ElectionEvent, ElectionPort, ElectionSettings, query_vote};
+pub use election::{
+    ElectionEvent, ElectionPort, ElectionSettings, ForwardError, MemberStream, query_vote,
+};
 pub use leader_link::{HistorySink, LeaderEvent, LeaderLink, LeaderLinkSettings};
 pub use learners::{
     HistorySource, LearnerEvent, LearnerPort, LearnerPortError, LearnerPortSettings,

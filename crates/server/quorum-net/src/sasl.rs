@@ -54,6 +54,15 @@ pub(super) enum AuthError {
     NotMember(String),
 }
 
+impl From<AuthError> for io::Error {
+    fn from(error: AuthError) -> Self {
+        match error {
+            AuthError::Socket(error) => error,
+            other => io::Error::other(other),
+        }
+    }
+}
+
 /// A connection during its SASL exchange.
 pub(super) struct SaslHandshake<'a> {
     pub(super) inbound: &'a mut Inbound<Reader>,
@@ -90,17 +99,29 @@ impl QuorumSasl {
     /// Authenticates an incoming connection. Unless SASL is required a failure is only logged,
     /// which allows enabling it by a rolling restart.
     pub(super) fn admit(&self, mut handshake: SaslHandshake<'_>) -> Result<(), AuthError> {
-        let from = handshake.inbound.stream().remote_address();
-        match self.check(&mut handshake) {
-            Ok(user) => info!("Quorum SASL: {from} authenticated as {user}"),
+        if let Some(user) = self.admit_quietly(&mut handshake)? {
+            let from = handshake.inbound.stream().remote_address();
+            info!("Quorum SASL: {from} authenticated as {user}");
+        }
+        Ok(())
+    }
+
+    /// As [`QuorumSasl::admit`], but returns the authenticated user instead of logging it.
+    pub(super) fn admit_quietly(
+        &self,
+        handshake: &mut SaslHandshake<'_>,
+    ) -> Result<Option<String>, AuthError> {
+        match self.check(handshake) {
+            Ok(user) => return Ok(Some(user)),
             Err(error) if self.is_required => return Err(error),
             Err(AuthError::Missing) => {}
             Err(error) => warn!(
-                "Quorum SASL authentication of {from} failed: {error}. Accepting it, because \
-                 quorum.auth.serverRequireSasl is false"
+                "Quorum SASL authentication of {} failed: {error}. Accepting it, because \
+                 quorum.auth.serverRequireSasl is false",
+                handshake.inbound.stream().remote_address()
             ),
         }
-        Ok(())
+        Ok(None)
     }
 
     fn check(&self, handshake: &mut SaslHandshake<'_>) -> Result<String, AuthError> {
@@ -186,7 +207,7 @@ impl SaslHandshake<'_> {
     }
 
     /// Reads more bytes, until the deadline or cancellation.
-    fn fill(&mut self, deadline: Instant) -> io::Result<()> {
+    pub(super) fn fill(&mut self, deadline: Instant) -> io::Result<()> {
         self.inbound.stream().set_read_timeout(Some(CANCEL_CHECK_INTERVAL))?;
         let result = loop {
             match self.inbound.fill() {

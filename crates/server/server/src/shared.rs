@@ -1,11 +1,14 @@
 //! The state that I/O threads, the core and the admin server all use.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{
+    Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Weak,
+};
 
 use config::Config;
 use peer::auth::Rules;
 use proto::clickhouse::Dialect;
 use proto::jute::Limits;
+use quorum_net::ElectionPort;
 use tree::{DataTree, Watches};
 
 use crate::access::{AccessLog, PasswordChecks, PasswordThrottle, Policy};
@@ -44,6 +47,8 @@ pub(crate) struct Shared {
     pub(crate) stats: ServerStats,
     pub(crate) snapshots: SnapshotStatus,
     pub(crate) history: Arc<history::History>,
+    /// The election port while it is open, through which other members are asked.
+    pub(crate) election: Mutex<Weak<ElectionPort>>,
     tree: RwLock<DataTree>,
     watches: Mutex<Watches>,
 }
@@ -72,6 +77,7 @@ impl Shared {
             snapshots: SnapshotStatus::default(),
             history: Arc::new(settings::history(&config, Arc::new(disk.readers.clone()))),
             disk,
+            election: Mutex::default(),
             tree: RwLock::new(DataTree::new(settings::tree(&config, seed))),
             watches: Mutex::new(Watches::with_seed(seed)),
             config,

@@ -1,4 +1,4 @@
-//! Finds the admin port from the client port, and the client port from the admin port.
+//! Finds the client port from the admin port.
 //!
 //! Behind a tunnel or a port mapping, the port that a server names may lead to another server. So
 //! each is asked for its process id, without credentials.
@@ -10,34 +10,12 @@ use ops::admin_port::{AdminClient, Error, Method, StatusCode, Url, parse_url};
 use ops::{Failure, FailureKind};
 
 use super::{Address, Target, parse_servers};
-use crate::client_port::{ASK_TIMEOUT, AskError, ClientPort};
+use crate::client_port::{ASK_TIMEOUT, ClientPort};
 use crate::output::Output;
 use crate::tls_probe::speaks_tls;
 
 /// Far above a server's list of its ports; it stops the endless answer of another program.
 const PORTS_MAX_BYTES: usize = 4096;
-
-/// Why a server's admin port was not found. The text completes a sentence that begins with the
-/// server.
-#[derive(Debug, thiserror::Error)]
-enum AdminNotFound {
-    #[error(transparent)]
-    Ask(#[from] AskError),
-    #[error("does not tell it: it is Apache ZooKeeper or an older Oxkeeper")]
-    NotTold,
-    #[error("uses TLS on neither port")]
-    NoTls,
-    #[error("has it at {port} without TLS, which exposes the password")]
-    ExposesPassword { port: u16 },
-    #[error("has none open; see admin.enableServer and its log")]
-    NoneOpen,
-    #[error(transparent)]
-    InvalidUrl(Error),
-    #[error("names {candidate}, where another server answers")]
-    OtherServer { candidate: Server },
-    #[error("names {candidate}: {error}")]
-    NoAnswer { candidate: Server, error: Error },
-}
 
 impl Target {
     /// Parses the named admin ports. A URL without a scheme means HTTPS if there are TLS files and
@@ -56,56 +34,6 @@ impl Target {
         };
         let urls = join_all(admin.text.split(',').map(parse)).await;
         Ok(urls.into_iter().collect::<Result<_, _>>()?)
-    }
-
-    /// The admin ports of the named servers that answer.
-    pub(super) async fn learn_admin(&self) -> Result<Vec<Url>, Failure> {
-        let port = self.client_port_at(self.name(), self.has_tls_files())?;
-        let servers = parse_servers(self.name())?;
-        let found = join_all(servers.iter().map(|server| self.admin_of(&port, server))).await;
-        let urls: Vec<Url> = found.iter().flatten().cloned().collect();
-        if !urls.is_empty() {
-            return Ok(urls);
-        }
-        let problems = servers.iter().zip(found).filter_map(|(server, found)| {
-            Some(format!("{server} {}", found.err()?.to_string().trim_end_matches('.')))
-        });
-        let problems = problems.collect::<Vec<_>>().join("; ");
-        let text = format!("cannot find the admin port: {problems}. Name it with --admin");
-        Err(Failure::new(text).with_kind(FailureKind::Unreachable))
-    }
-
-    /// Finds the admin port of one server.
-    async fn admin_of(&self, port: &ClientPort, server: &Server) -> Result<Url, AdminNotFound> {
-        // The TLS files may be meant for the admin port alone, which must then use them.
-        let is_plain = port.tls.is_some()
-            && self.settings.tls.is_none()
-            && speaks_tls(server).await == Some(false);
-        let asked = if is_plain { ClientPort { tls: None, ..port.clone() } } else { port.clone() };
-        let ports = asked.ask_ports(server).await?.ok_or(AdminNotFound::NotTold)?;
-        let has_password = self.logins.iter().any(|login| login.starts_with("digest:"));
-        let (scheme, admin) = match (&ports.https, &ports.http) {
-            (Some(https), http) if port.tls.is_some() || self.has_tls_files() || http.is_none() => {
-                ("https", https)
-            }
-            (_, Some(_)) if is_plain => return Err(AdminNotFound::NoTls),
-            (_, Some(http)) if port.tls.is_some() && has_password && !is_loopback(&server.host) => {
-                return Err(AdminNotFound::ExposesPassword { port: http.number });
-            }
-            (_, Some(http)) => ("http", http),
-            _ => return Err(AdminNotFound::NoneOpen),
-        };
-        let mut problem = None;
-        for candidate in candidates(&server.host, admin) {
-            let url =
-                parse_url(&format!("{scheme}://{candidate}")).map_err(AdminNotFound::InvalidUrl)?;
-            match self.ports_at(&url).await {
-                Ok(Some(other)) if other.process == ports.process => return Ok(url),
-                Ok(_) => problem.get_or_insert(AdminNotFound::OtherServer { candidate }),
-                Err(error) => problem.get_or_insert(AdminNotFound::NoAnswer { candidate, error }),
-            };
-        }
-        Err(problem.expect("the known host is always a candidate"))
     }
 
     /// The client port of the first named admin port that answers.
@@ -149,7 +77,7 @@ impl Target {
     /// Whether a named HTTPS admin port says that the client port has no TLS. Releases that cannot
     /// say so have used the TLS files for the admin port alone.
     pub(super) async fn is_tls_for_admin_only(&self, servers: &str) -> bool {
-        if self.admin.is_none() || self.is_default() || self.settings.tls.is_some() {
+        if self.admin.is_none() || self.settings.tls.is_some() {
             return false;
         }
         let Ok((url, ports)) = self.first_admin().await else { return false };
@@ -161,35 +89,7 @@ impl Target {
         url.scheme() == "https" && ports.is_none_or(is_plain)
     }
 
-    /// Refuses client ports that do not belong to the server of `--admin`: a variable or a context
-    /// of another ensemble must not overrule that option.
-    pub(super) async fn check_same_server(&self, port: &ClientPort) -> Result<(), Failure> {
-        let (_, ports) = self.first_admin().await?;
-        let process = ports.map(|ports| ports.process);
-        if ports_of(port).await?.into_iter().any(|ports| Some(ports.process) == process) {
-            Ok(())
-        } else {
-            Err(Failure::invalid(format!(
-                "--admin is not that of a server in {}, which OXKEEPER_SERVERS or the context names; \
-                 pass --servers too",
-                port.servers
-            )))
-        }
-    }
-
-    /// Those of the named admin ports whose process is that of one of the servers.
-    pub async fn admin_urls_of(&self, port: &ClientPort) -> Result<Vec<Url>, Failure> {
-        let Some(admin) = &self.admin else { return Ok(Vec::new()) };
-        let urls = self.admin_urls(admin).await?;
-        let servers = ports_of(port).await?;
-        let is_own = async |url: &Url| {
-            let ports = self.ports_at(url).await.ok()??;
-            servers.iter().any(|server| server.process == ports.process).then(|| url.clone())
-        };
-        Ok(join_all(urls.iter().map(is_own)).await.into_iter().flatten().collect())
-    }
-
-    async fn first_admin(&self) -> Result<(Url, Option<Ports>), Failure> {
+    pub(super) async fn first_admin(&self) -> Result<(Url, Option<Ports>), Failure> {
         let mut last = Failure::invalid("--admin needs a URL");
         let Some(admin) = &self.admin else { return Err(last) };
         for url in self.admin_urls(admin).await? {
@@ -202,7 +102,7 @@ impl Target {
     }
 
     /// Asks an admin port for its server's ports and process; `None` if it has no such route.
-    async fn ports_at(&self, url: &Url) -> Result<Option<Ports>, Error> {
+    pub(super) async fn ports_at(&self, url: &Url) -> Result<Option<Ports>, Error> {
         let client = self.anonymous().open(vec![url.clone()])?;
         let request = client.request(Method::GET, url, Ports::ROUTE).timeout(ASK_TIMEOUT);
         let mut response = match AdminClient::send(url, request).await {
@@ -219,15 +119,8 @@ impl Target {
     }
 }
 
-/// The answers of those servers that tell their ports.
-async fn ports_of(port: &ClientPort) -> Result<Vec<Ports>, Failure> {
-    let servers = parse_servers(&port.servers)?;
-    let answers = join_all(servers.iter().map(|server| port.ask_ports(server))).await;
-    Ok(answers.into_iter().flatten().flatten().collect())
-}
-
 /// The port on the known host, and at its own address. Another machine's loopback address is not ours.
-fn candidates(known_host: &str, port: &Port) -> Vec<Server> {
+pub(super) fn candidates(known_host: &str, port: &Port) -> Vec<Server> {
     let is_usable =
         |host: &&str| *host != known_host && (!is_loopback(host) || is_loopback(known_host));
     let own = port.host.as_deref().filter(is_usable);

@@ -1,11 +1,17 @@
 //! Which ensemble a command talks to, and as whom.
 //!
+//! The first of the options, `--context`, the variables and the current context that has an address
+//! names the ensemble. If it has both addresses and they are of different ensembles, the command is
+//! refused. An address of a later source counts only once it has shown to be of that ensemble.
+//!
 //! Invariant: once anything names a server, no default address is used. A port that the user has
 //! not named gets credentials only after it has shown to be the same process's.
 
 mod args;
 mod contexts;
 mod discovery;
+mod routes;
+mod same_ensemble;
 mod settings;
 
 use std::sync::{Arc, OnceLock};
@@ -13,22 +19,25 @@ use std::time::Duration;
 
 use client::Server;
 use ops::Failure;
-use ops::admin_port::{AdminClient, Options, Url};
+use ops::admin_port::{AdminClient, Options, Url, is_client_port};
 
 pub use self::args::TargetArgs;
 pub use self::contexts::Contexts;
+use self::routes::Wanted;
 pub use self::settings::Settings;
 pub(crate) use self::settings::TLS_DIR_VARIABLE;
-use crate::client_port::ClientPort;
+use crate::client_port::{ASK_TIMEOUT, ClientPort};
 use crate::client_settings::{ClientSettings, report_reload};
 use crate::connection::Connection;
 use crate::output::Output;
 
 const DEFAULT_SERVERS: &str = "localhost:2181";
 const DEFAULT_ADMIN: &str = "http://localhost:8080";
+/// How long a command that needs only the client port waits to compare it with the admin port.
+const BRIEF_COMPARISON: Duration = Duration::from_millis(500);
 
-/// Where a setting comes from.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// Where a setting comes from. Of two addresses, that of the earlier source wins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Source {
     Option,
     Context,
@@ -48,19 +57,13 @@ struct Layer {
     settings: Settings,
 }
 
-/// An address, and the position of the layer that names it. The lower rank wins.
-struct RankedAddress {
-    rank: usize,
-    address: Address,
-}
-
 /// The ensemble that a command talks to, and its login. It has servers, an admin port, or both.
 #[derive(Clone)]
 pub struct Target {
     servers: Option<Address>,
     admin: Option<Address>,
-    /// `OXKEEPER_ADMIN` beside `--servers`, which may be of another ensemble.
-    overridden_admin: Option<Address>,
+    /// The admin port of a later source than `servers`, which may be of another ensemble.
+    later_admin: Option<Address>,
     /// Login and TLS options. The addresses in it are ignored; see `servers` and `admin`.
     settings: Settings,
     logins: Vec<String>,
@@ -88,23 +91,20 @@ impl Target {
         // The addresses of a context are not mixed with those of the variables.
         let context = layers.iter().position(|layer| layer.source == Source::Context);
         let layers = &layers[..context.map_or(layers.len(), |at| at + 1)];
-        let servers = first_address(layers, Settings::connect_string);
+        let mut servers = first_address(layers, Settings::connect_string);
         let mut admin = first_address(layers, Settings::admin_list);
-        let overridden = admin
-            .take_if(|admin| servers.as_ref().is_some_and(|servers| servers.rank < admin.rank));
-        let overridden_admin = overridden.map(|found| found.address);
-        let mut servers = servers.map(|found| found.address);
-        let mut admin = admin.map(|found| found.address);
+        let mut later_admin = admin
+            .take_if(|admin| servers.as_ref().is_some_and(|servers| servers.source < admin.source));
         if servers.is_none() && admin.is_none() {
             let default = |text: &str| Some(Address { text: text.into(), source: Source::Default });
             servers = default(DEFAULT_SERVERS);
-            admin = default(DEFAULT_ADMIN);
+            later_admin = default(DEFAULT_ADMIN);
         }
         let logins = settings.logins()?;
         Ok(Target {
             servers,
             admin,
-            overridden_admin,
+            later_admin,
             settings,
             logins,
             java: Arc::default(),
@@ -123,40 +123,43 @@ impl Target {
             || self.admin.as_ref().is_some_and(|admin| admin.source == Source::Option)
     }
 
-    /// This target for a command that reads a server's history. There a named admin port ranks
-    /// above `OXKEEPER_SERVERS`, whose chroot then does not apply.
+    /// This target by its admin port, if it names one.
+    pub async fn by_admin_port(self) -> Result<Self, Failure> {
+        self.refuse_two_ensembles(ASK_TIMEOUT).await?;
+        Ok(self.without_servers_variable())
+    }
+
+    /// Beside a named admin port, `OXKEEPER_SERVERS` and its chroot do not apply to a history.
+    /// Scripts rely on that: `changes`, `history` and `undelete` once did not read the variable.
     #[must_use]
-    pub fn for_history(mut self) -> Self {
+    pub fn without_servers_variable(mut self) -> Self {
         if self.admin.is_some() {
-            self.servers
-                .take_if(|servers| matches!(servers.source, Source::Variable | Source::Default));
+            self.servers.take_if(|servers| servers.source == Source::Variable);
         }
         self
     }
 
-    /// `--servers` together with the `OXKEEPER_ADMIN` that it overrides, as `undelete` has always
-    /// taken them. The caller must check that they are of one ensemble.
-    pub fn with_admin_variable(&self) -> Option<Self> {
-        let admin =
-            self.overridden_admin.clone().filter(|admin| admin.source == Source::Variable)?;
-        Some(Target { admin: Some(admin), overridden_admin: None, ..self.clone() })
-    }
-
-    /// This target for a command that reports on the named servers. It ignores `OXKEEPER_ADMIN`,
-    /// which may be of another ensemble.
-    #[must_use]
-    pub fn for_servers(mut self) -> Self {
+    /// This target by its servers: a named admin port counts only if it shows to be theirs.
+    pub async fn by_servers(mut self) -> Result<Self, Failure> {
+        self.refuse_two_ensembles(BRIEF_COMPARISON).await?;
         if self.servers.is_some() {
-            self.admin.take_if(|admin| admin.source == Source::Variable);
+            self.later_admin = self.admin.take().or(self.later_admin);
         }
-        self
+        Ok(self)
+    }
+
+    /// `--servers` together with the `OXKEEPER_ADMIN` that it overrides, for servers that are too old
+    /// to be compared. The caller must check that they are of one ensemble.
+    pub fn with_admin_variable(&self) -> Option<Self> {
+        let admin = self.later_admin.clone().filter(|admin| admin.source == Source::Variable)?;
+        Some(Target { admin: Some(admin), later_admin: None, ..self.clone() })
     }
 
     /// A target with this one's login, at the client ports in `servers`.
     #[must_use]
     pub fn at(&self, servers: &str) -> Self {
         let servers = Some(Address { text: servers.to_owned(), source: Source::Option });
-        Target { servers, admin: None, overridden_admin: None, ..self.clone() }
+        Target { servers, admin: None, later_admin: None, ..self.clone() }
     }
 
     /// Whether the client port is named, and not learned from the admin port.
@@ -192,12 +195,12 @@ impl Target {
     /// How to reach the client port, which may take a request to the admin port.
     pub async fn client_port(&self, output: Output) -> Result<ClientPort, Failure> {
         let Some(servers) = &self.servers else { return self.learn_client_port(output).await };
-        let uses_tls = self.has_tls_files() && !self.is_tls_for_admin_only(&servers.text).await;
-        let port = self.client_port_at(&servers.text, uses_tls)?;
-        if self.prefers_admin() && servers.source != Source::Option {
-            self.check_same_server(&port).await?;
+        self.refuse_two_ensembles(BRIEF_COMPARISON).await?;
+        if let Some(admin) = self.admin.as_ref().filter(|admin| admin.source < servers.source) {
+            self.require_same_ensemble(admin).await?;
         }
-        Ok(port)
+        let uses_tls = self.has_tls_files() && !self.is_tls_for_admin_only(&servers.text).await;
+        self.client_port_at(&servers.text, uses_tls)
     }
 
     /// How to reach the client ports in `servers`. `--tls` and Java's setting override `uses_tls`.
@@ -254,30 +257,50 @@ impl Target {
         })
     }
 
-    /// The client of the admin port, which is learned from the servers unless it is named.
+    /// The client of the HTTP routes: at the named admin ports, or else at the named servers.
     pub async fn admin(&self) -> Result<AdminClient, Failure> {
-        let urls = match &self.admin {
-            Some(admin) => self.admin_urls(admin).await?,
-            None => self.learn_admin().await?,
-        };
-        let auth = self.logins.first().cloned();
-        Ok(Options { auth, ..self.anonymous() }.open(urls)?)
+        self.routes(Wanted::EitherPort).await
     }
 
-    /// How to reach the client port, for a command that has already chosen the admin port `admin`.
-    pub async fn client_port_beside(
-        &self,
-        admin: &Url,
-        output: Output,
-    ) -> Result<ClientPort, Failure> {
-        let source = self.admin.as_ref().map_or(Source::Default, |admin| admin.source);
-        let admin = Some(Address { text: admin.to_string(), source });
-        Target { admin, ..self.clone() }.client_port(output).await
+    /// As [`Target::admin`], for a command that runs on, and so may need a server that is down now.
+    pub async fn admin_with_spares(&self) -> Result<AdminClient, Failure> {
+        self.routes(Wanted::AlsoSpares).await
+    }
+
+    /// As [`Target::admin`], for Java's admin commands, which a client port does not serve.
+    pub async fn admin_port(&self) -> Result<AdminClient, Failure> {
+        self.routes(Wanted::AdminPort).await
+    }
+
+    async fn routes(&self, wanted: Wanted) -> Result<AdminClient, Failure> {
+        self.refuse_two_ensembles(ASK_TIMEOUT).await?;
+        let urls = match &self.admin {
+            Some(admin) => self.admin_urls(admin).await?,
+            None => match self.learn_admin(wanted).await {
+                Ok(client) => return Ok(client),
+                Err(failure) => self.usable_later_admin().await.ok_or(failure)?,
+            },
+        };
+        Ok(self.logged_in().open(urls)?)
+    }
+
+    /// The target that leads to the client port of `url`, which is one of [`Target::admin`].
+    #[must_use]
+    pub fn beside(&self, url: &Url) -> Self {
+        if self.has_servers() && (!self.is_default() || is_client_port(url)) {
+            return self.clone();
+        }
+        let admin = Some(Address { text: url.to_string(), source: Source::Option });
+        Target { servers: None, admin, later_admin: None, ..self.clone() }
+    }
+
+    fn logged_in(&self) -> Options {
+        Options { auth: self.logins.first().cloned(), ..self.anonymous() }
     }
 
     fn anonymous(&self) -> Options {
         let Settings { cacert, cert, key, .. } = self.settings.clone();
-        Options { auth: None, cacert, cert, key, on_reload_error: Some(report_reload) }
+        Options { cacert, cert, key, on_reload_error: Some(report_reload), ..Options::default() }
     }
 
     fn has_tls_files(&self) -> bool {
@@ -286,10 +309,9 @@ impl Target {
 }
 
 /// The value of `field` in the first layer that has one.
-fn first_address(layers: &[Layer], field: fn(&Settings) -> Option<&str>) -> Option<RankedAddress> {
-    layers.iter().enumerate().find_map(|(rank, layer)| {
-        let text = field(&layer.settings)?.to_owned();
-        Some(RankedAddress { rank, address: Address { text, source: layer.source } })
+fn first_address(layers: &[Layer], field: fn(&Settings) -> Option<&str>) -> Option<Address> {
+    layers.iter().find_map(|layer| {
+        Some(Address { text: field(&layer.settings)?.to_owned(), source: layer.source })
     })
 }
 

@@ -18,8 +18,8 @@ const BARE_KEEP_MIN: Duration = Duration::from_secs(3600);
 const EXAMPLES: &str = "\
 Examples:
   export OXKEEPER_AUTH=digest:super:secret
-  oxkeeper backup --admin zk1:8080 --to /backup/zk            once; again, it adds what is new
-  oxkeeper backup --admin zk1,zk2,zk3 --to s3://bucket/zk --follow --keep 7d
+  oxkeeper backup --servers zk1:2181 --to /backup/zk          once; again, it adds what is new
+  oxkeeper backup --servers zk1,zk2,zk3 --to s3://bucket/zk --follow --keep 7d
   oxkeeper backup list /backup/zk                             what can be restored
   oxkeeper backup verify s3://bucket/zk                       prove it
 
@@ -135,7 +135,7 @@ impl Args {
         let options = BackupOptions { follows: self.follow, keep };
         let target = self.target.resolve()?;
         let place = backup::Location::new(location)?;
-        let servers = wait_for(target.admin())?;
+        let servers = wait_for(target.admin_with_spares())?;
         let backup = Backup::open(place, Arc::new(Terminal(output)))?;
         if self.follow {
             catch_signals();

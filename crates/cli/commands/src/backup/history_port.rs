@@ -15,25 +15,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Another server's client may end by chance with the same session id, but hardly so often in a row.
 const PROBE_SESSIONS: usize = 3;
 
-/// Beside `--servers`, each URL of `OXKEEPER_ADMIN` counts only if it belongs to one of them.
+/// The first server that has a history. Beside `--servers` that cannot be compared with it,
+/// `OXKEEPER_ADMIN` counts if it sees their sessions.
 pub(super) fn choose(target: &Target, output: Output) -> Result<(Admin, Status)> {
     let all = |target: &Target| Ok(Admin::all(&wait_for(target.admin())?));
-    let Some(with_variable) = target.with_admin_variable() else {
-        return first_available(all(target)?);
-    };
-    let port = wait_for(with_variable.client_port(output))?;
-    let own = wait_for(with_variable.admin_urls_of(&port)).unwrap_or_default();
-    let is_own = |admin: &Admin| own.contains(&admin.url);
-    let by_process = || Ok(all(&with_variable)?.into_iter().filter(is_own).collect());
-    let sources: [&dyn Fn() -> Result<Vec<Admin>>; 2] = [&by_process, &|| all(target)];
-    for source in sources {
-        match source().map(first_available) {
-            Ok(Ok(found)) => return Ok(found),
-            Ok(Err(error)) if is_final(&error) => return Err(error),
-            _ => {}
+    match (all(target).and_then(first_available), target.with_admin_variable()) {
+        (Err(error), Some(with_variable)) if !is_final(&error) => {
+            let port = wait_for(with_variable.client_port(output))?;
+            first_available(vec![find_among_servers(all(&with_variable)?, &port, output)?])
         }
+        (found, _) => found,
     }
-    first_available(vec![find_among_servers(all(&with_variable)?, &port, output)?])
 }
 
 fn first_available(admins: Vec<Admin>) -> Result<(Admin, Status)> {

@@ -3,6 +3,7 @@
 
 mod back_up;
 mod history_port;
+mod longest_history;
 mod restore;
 mod signals;
 mod terminal;

@@ -1,4 +1,4 @@
-//! `oxkeeper undelete`: reads the history from a server's admin port, and writes to its client port.
+//! `oxkeeper undelete`: reads a member's history, and writes the deleted nodes back as a client.
 
 use std::time::Duration;
 
@@ -11,18 +11,18 @@ use ops::runtime::wait_for;
 use serde_json::{Value, json};
 
 use super::write_back::{self, NeedsYes, full_path, with_session};
-use super::{Terminal, WriteArgs, history_port};
+use super::{Terminal, WriteArgs, history_port, longest_history};
 
 const SESSION_TIMEOUT: Duration = Duration::from_secs(15);
 
 const EXAMPLES: &str = "\
 Examples:
-  export OXKEEPER_AUTH=digest:super:secret
-  oxkeeper undelete --admin zk1:8080 /app                show the plan, ask, and bring /app back
-  oxkeeper undelete --admin zk1:8080 --yes /app          in a script
-  oxkeeper undelete --admin zk1:8080 --list /app         every deletion, to pick one with --deletion
-  oxkeeper undelete --admin zk1:8080 --overwrite /app    also reset the nodes that exist again
-  oxkeeper undelete --admin zk1:8080 --at 2h /app        as it was two hours ago";
+  export OXKEEPER_SERVERS=zk1:2181 OXKEEPER_AUTH=digest:super:secret
+  oxkeeper undelete /app                show the plan, ask, and bring /app back
+  oxkeeper undelete --yes /app          in a script
+  oxkeeper undelete --list /app         every deletion, to pick one with --deletion
+  oxkeeper undelete --overwrite /app    also reset the nodes that exist again
+  oxkeeper undelete --at 2h /app        as it was two hours ago";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -52,15 +52,16 @@ impl Args {
                 "--prune needs --at; --list shows the zxid before each deletion".to_owned(),
             ));
         }
-        let mut target = self.target.resolve()?.for_history();
+        let mut target = wait_for(self.target.resolve()?.by_admin_port())?;
         target.session_timeout.get_or_insert(SESSION_TIMEOUT);
         let path = full_path(&target, &self.path)?;
         let (admin, status) = history_port::choose(&target, output)?;
+        let target = target.beside(&admin.url);
         let is_unchecked = !target.has_servers() && status.predates_port_discovery();
         let port = if is_unchecked {
             target.client_port_at(&client_port(&admin, &status), false)?
         } else {
-            wait_for(target.client_port_beside(&admin.url, output))?
+            wait_for(target.client_port(output))?
         };
         // Behind a proxy or a port mapping, that port may be another ensemble's.
         if is_unchecked && !history_port::sees_sessions(&admin, &port, output)? {
@@ -68,17 +69,14 @@ impl Args {
         }
         with_session(&port, output, |connection| {
             let status = connect(&admin, connection, is_unchecked)?;
-            let server = ServerHistory::new(admin.clone(), &status);
-            match self.undelete(&server, &path, connection, output) {
+            let history = longest_history::choose(&admin, &status, &[], output);
+            match self.undelete(&history, &path, connection, output) {
                 // The logs of old snapshots may be gone. To know that, the server reads all logs.
                 Err(Error::Admin(_)) => {
-                    let status = admin.status(&[("gapless", true.to_string())])?;
-                    self.undelete(
-                        &ServerHistory::new(admin.clone(), &status),
-                        &path,
-                        connection,
-                        output,
-                    )
+                    let query = [("gapless", true.to_string())];
+                    let history =
+                        longest_history::choose(&admin, &admin.status(&query)?, &query, output);
+                    self.undelete(&history, &path, connection, output)
                 }
                 result => result,
             }

@@ -4,9 +4,11 @@ use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use command_line::{Failure, Output, escape_controls, write_stdout};
-use ops::admin_port::{AdminClient, Error, Lines, Method, Response, StatusCode, Url};
+use ops::admin_port::{AdminClient, Error, Lines, Method, Response, StatusCode, Url, server_name};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
+
+use super::longest_history::{is_beginning, longer_than};
 
 /// The pause after every server has failed doubles between these.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
@@ -104,6 +106,13 @@ pub(crate) struct Feed<'a> {
     count: u64,
 }
 
+/// What a feed has printed.
+pub(crate) struct Printed {
+    pub count: u64,
+    /// The user was told that changes are hidden.
+    pub has_hidden: bool,
+}
+
 /// Why a response has ended early.
 enum Stop {
     Server(Error),
@@ -132,15 +141,20 @@ impl<'a> Feed<'a> {
         }
     }
 
-    /// Prints the whole feed. Returns the number of changes.
-    pub async fn print(mut self, printer: &mut impl Printer) -> Result<u64, Failure> {
+    /// Prints the whole feed.
+    pub async fn print(mut self, printer: &mut impl Printer) -> Result<Printed, Failure> {
         let mut backoff = BACKOFF_MIN;
         loop {
             let heard = self.heard;
             let mut errors = Vec::new();
             for server in self.client.urls().to_vec() {
                 match self.read(&server, printer).await {
-                    Ok(()) => return Ok(self.count),
+                    Ok(()) => {
+                        return Ok(Printed {
+                            count: self.count,
+                            has_hidden: self.warning.is_some(),
+                        });
+                    }
                     Err(Stop::Output(failure)) => return Err(failure),
                     Err(Stop::Server(error)) => {
                         self.note_interruption(&error);
@@ -186,20 +200,36 @@ impl<'a> Feed<'a> {
         send(self.since.clone()).await
     }
 
+    fn wants_all(&self) -> bool {
+        self.since.as_deref().map_or(!self.follows, |since| since == "oldest")
+    }
+
+    /// Opens the feed at `server`, or at another member that has more of the wanted history.
+    async fn open_longest(&self, server: &Url) -> Result<Response, Error> {
+        let opened = self.open(server).await;
+        let start = match &opened {
+            Ok(response) if self.wants_all() => header(response, "oxkeeper-since"),
+            Err(Error::Refused { status: StatusCode::GONE, body, .. }) => body["oldest"].as_str(),
+            _ => None,
+        };
+        let Some(start) = start else { return opened };
+        match longer_than(&self.client, server, start, self.output).await {
+            Some(member) => self.open(&member).await.or(opened),
+            None => opened,
+        }
+    }
+
     async fn read(&mut self, server: &Url, printer: &mut impl Printer) -> Result<(), Stop> {
-        let response = self.open(server).await.map_err(Stop::Server)?;
-        let header = |name| response.headers().get(name).and_then(|value| value.to_str().ok());
-        let Some(start) = header("oxkeeper-since") else {
+        let response = self.open_longest(server).await.map_err(Stop::Server)?;
+        let Some(start) = header(&response, "oxkeeper-since") else {
             return Err(Stop::Server(Error::malformed(server, &"it is not a change feed")));
         };
-        let wants_all = self.since.as_deref().map_or(!self.follows, |since| since == "oldest");
-        // A new ensemble begins at 0, or at the start of its first epoch.
-        if wants_all && !matches!(start, "0x0" | "0x100000000") {
+        if self.wants_all() && !is_beginning(start) {
             self.output.note(&format!("this server's history begins after {start}"));
         }
-        self.note_warning(header("oxkeeper-warning"));
+        self.note_warning(header(&response, "oxkeeper-warning"));
         if std::mem::take(&mut self.is_interrupted) {
-            self.output.note(&format!("resumed at {}", server.origin().ascii_serialization()));
+            self.output.note(&format!("resumed at {}", server_name(server)));
         }
         let mut text = String::new();
         let result = self.read_lines(server, Lines::new(response), printer, &mut text).await;
@@ -265,6 +295,10 @@ impl<'a> Feed<'a> {
             self.output.note(&format!("{} changes so far, at {position}", self.count));
         }
     }
+}
+
+fn header<'a>(response: &'a Response, name: &str) -> Option<&'a str> {
+    response.headers().get(name)?.to_str().ok()
 }
 
 fn explain(error: &Error) -> String {

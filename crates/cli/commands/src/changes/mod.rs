@@ -1,6 +1,7 @@
 //! `oxkeeper changes`
 
 pub(crate) mod feed;
+mod longest_history;
 mod since;
 pub(crate) mod source;
 
@@ -16,7 +17,7 @@ Examples:
   oxkeeper changes /app                            all changes that the server still has
   oxkeeper changes /app --since 10m --data         those of the last ten minutes, with the data
   oxkeeper changes /app --follow                   changes as they happen
-  oxkeeper changes /app --follow --json --since 0x1a:2 --admin zk1:8080,zk2:8080
+  oxkeeper changes /app --follow --json --since 0x1a:2 --servers zk1:2181,zk2:2181
                                                    resume after the position of the last line";
 
 #[derive(Debug, clap::Args)]
@@ -55,16 +56,16 @@ impl Args {
             follows: self.follow,
             with_data: self.data,
         };
-        let count = self.source.print(
+        let printed = self.source.print(
             &self.target,
             &wanted,
             &mut Lines { is_json: output.is_json },
             output,
         )?;
-        if let (0, Some(by)) = (count, &self.by) {
+        if let Some(by) = self.by.as_ref().filter(|_| printed.count == 0 && !printed.has_hidden) {
             output.note(&format!(
-                "no change by {by:?}. A name or address must match exactly, and none is recorded \
-                 while a Java server or an earlier release leads"
+                "no change by {by:?} in the history that you may read. A name or address must \
+                 match exactly, and none is recorded while a Java server or an earlier release leads"
             ));
         }
         Ok(())

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use backup::StoredChanges;
 use command_line::{Failure, Output, TargetArgs, block_on, write_stdout};
 
-use super::feed::{Feed, Printer};
+use super::feed::{Feed, Printed, Printer};
 use crate::backup::Terminal;
 
 #[derive(Debug, clap::Args)]
@@ -36,17 +36,16 @@ impl SourceArgs {
         self.from.as_deref()
     }
 
-    /// Returns the number of changes.
     pub fn print(
         &self,
         target: &TargetArgs,
         wanted: &Selection<'_>,
         printer: &mut impl Printer,
         output: Output,
-    ) -> Result<u64, Failure> {
+    ) -> Result<Printed, Failure> {
         let Selection { path, is_one_node, since, user, follows, with_data } = *wanted;
-        let target = target.resolve()?.for_history();
-        let path = &target.full_path(path)?;
+        let target = target.resolve()?;
+        let path = &target.clone().without_servers_variable().full_path(path)?;
         if let Some(from) = self.stored() {
             let from_log_dir = self.from_log_dir.as_deref();
             let is_recursive = !is_one_node;
@@ -61,7 +60,9 @@ impl SourceArgs {
         }
         block_on(async {
             let since = since.map(str::to_owned);
-            Feed::new(target.admin().await?, &query, since, follows, output).print(printer).await
+            Feed::new(target.admin_with_spares().await?, &query, since, follows, output)
+                .print(printer)
+                .await
         })
     }
 }
@@ -70,7 +71,7 @@ fn print_stored(
     stored: &StoredChanges<'_>,
     printer: &mut impl Printer,
     output: Output,
-) -> Result<u64, Failure> {
+) -> Result<Printed, Failure> {
     let mut count = 0;
     stored.read(&Terminal(output), &mut |json| {
         let change = serde_json::from_str(json).map_err(|error| Failure::new(error.to_string()))?;
@@ -79,5 +80,5 @@ fn print_stored(
         count += 1;
         write_stdout(text)
     })?;
-    Ok(count)
+    Ok(Printed { count, has_hidden: false })
 }

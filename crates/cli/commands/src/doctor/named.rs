@@ -55,7 +55,7 @@ impl NamedServers {
             let learned = if has_pipe {
                 None
             } else {
-                timeout(limit, target.admin()).await.ok().and_then(Result::ok)
+                timeout(limit, target.admin_port()).await.ok().and_then(Result::ok)
             };
             let learned = learned.and_then(|admin| admin.urls()[0].port_or_known_default());
             // On this machine the usual port may be another server's. Nothing listens on port 0.

@@ -2,7 +2,7 @@
 
 use command_line::{Failure, Output, Target, block_on};
 use diagnosis::evidence::Server;
-use ops::reports::incidents::{event_line, events, events_query, remark};
+use ops::reports::incidents::{event_line, events, events_query, remarks};
 use ops::reports::load::Answer;
 
 use crate::reports::Ensemble;
@@ -10,10 +10,7 @@ use crate::reports::Ensemble;
 /// The text of `oxkeeper events`. It says which servers are missing, and so does `output`.
 pub(crate) fn text(login: Result<Target, Failure>, servers: &[Server], output: Output) -> String {
     let (lines, remarks) = match login.and_then(|login| ask(&login, servers, output)) {
-        Ok(answers) => (
-            Vec::from_iter(events(&answers).iter().map(event_line)),
-            Vec::from_iter(answers.iter().filter_map(remark)),
-        ),
+        Ok(answers) => (Vec::from_iter(events(&answers).iter().map(event_line)), remarks(&answers)),
         Err(failure) => (Vec::new(), vec![failure.message]),
     };
     remarks.iter().for_each(|remark| output.note(&format!("in the bundle's events: {remark}")));
@@ -26,7 +23,7 @@ fn ask(login: &Target, servers: &[Server], output: Output) -> Result<Vec<Answer>
     let has_named = running().any(|server| server.is_named);
     let asked = Vec::from_iter(running().filter(|server| server.is_named || !has_named));
     if asked.is_empty() {
-        return Err(Failure::new("no server is running, and events are kept in memory"));
+        return Err(Failure::new("no server is running"));
     }
     let mut target =
         login.at(&Vec::from_iter(asked.iter().map(|server| server.address())).join(","));

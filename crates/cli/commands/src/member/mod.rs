@@ -1,4 +1,4 @@
-//! `oxkeeper member`: lists and changes the servers of an ensemble through one admin port.
+//! `oxkeeper member`: lists and changes the servers of an ensemble through one of them.
 
 mod apply;
 mod change;
@@ -26,7 +26,7 @@ Examples:
   oxkeeper member transfer-leader 2
   oxkeeper member add 'server.4=zk4:2888:3888;2181' --auth digest:super:secret
   oxkeeper member replace 3 'server.4=zk4:2888:3888;2181' --auth digest:super:secret
-  oxkeeper member remove 4 --admin http://zk1:8080 --auth digest:super:secret
+  oxkeeper member remove 4 --servers zk1:2181 --auth digest:super:secret
   oxkeeper member apply server.1=zk1 server.2=zk2 server.5=zk5 --auth digest:super:secret
 
 An interrupted command can be run again.";

@@ -37,7 +37,12 @@ fn require_one(answers: &[Answer]) -> Result<(), Failure> {
     if answers.iter().any(|answer| answer.state.is_ok()) {
         return Ok(());
     }
-    let problems = answers.iter().filter_map(Answer::problem).collect::<Vec<_>>().join("; ");
+    let problem = |answer: &Answer| {
+        Some((answer.server.to_string(), answer.state.as_ref().err()?.to_string()))
+    };
+    let groups = ops::grouped(answers.iter().filter_map(problem));
+    let problems =
+        Vec::from_iter(groups.iter().map(|(names, why)| format!("{names} {why}"))).join("; ");
     let text = format!("{problems}. Check --servers or OXKEEPER_SERVERS, and that a server runs");
     Err(Failure::new(text).with_kind(FailureKind::Unreachable))
 }

@@ -22,8 +22,12 @@ pub struct Args {
 
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
-        let target = self.target.resolve()?.for_servers();
-        let target = if target.prefers_admin() { target.for_history() } else { target };
+        let target = self.target.resolve()?;
+        let target = if target.prefers_admin() {
+            target.by_admin_port().await?
+        } else {
+            target.by_servers().await?
+        };
         let name = target.name();
         let list = list_of(&target, output).await?;
         let has_quorum = has_quorum(&list);

@@ -2,7 +2,7 @@
 
 use admin_types::slow::{KEPT_MINUTES, SlowRequest, THRESHOLD_MAX_MS};
 use command_line::{Failure, duration_with_unit, escape_controls, time_text};
-use ops::reports::incidents::{remark, slow_requests};
+use ops::reports::incidents::{remarks, scope, slow_requests};
 use ops::reports::load::Answer;
 
 use super::table::{List, endpoint, number};
@@ -12,24 +12,24 @@ const HEADINGS: [&str; 8] =
 
 pub(super) fn lists(answers: &[Answer], rows: usize) -> [List; 2] {
     let server = |answer: &Answer| {
-        let threshold = answer.report.as_ref().ok().and_then(|report| {
-            let id = report.server;
-            let threshold_ms = report.slow.as_ref()?.threshold_ms;
-            Some(format!("server {id} at {} keeps requests from {threshold_ms} ms", answer.address))
-        });
-        threshold.into_iter().chain(remark(answer)).map(|line| escape_controls(&line))
+        let report = answer.report.as_ref().ok()?;
+        let id = report.server;
+        let threshold_ms = report.slow.as_ref()?.threshold_ms;
+        Some(format!("server {id} at {} keeps requests from {threshold_ms} ms", answer.address))
     };
+    let servers = answers.iter().filter_map(server).chain(remarks(answers));
     let mut requests = Vec::from_iter(slow_requests(answers, rows).iter().map(row));
     if requests.is_empty() {
         requests.push(format!(
-            "None in the last {KEPT_MINUTES} minutes; --threshold keeps faster ones."
+            "None in the last {KEPT_MINUTES} minutes{}; --threshold keeps faster ones.",
+            scope(answers)
         ));
     }
     [
         List {
             name: "SERVER",
             heading: "SERVER".to_owned(),
-            rows: answers.iter().flat_map(server).collect(),
+            rows: servers.map(|line| escape_controls(&line)).collect(),
         },
         List {
             name: "REQUEST",
@@ -59,10 +59,7 @@ fn row(request: &SlowRequest) -> String {
 
 /// Fails unless every server that reported `before` has taken the threshold.
 pub(super) fn require_confirmed(before: &[Answer], answers: &[Answer]) -> Result<(), Failure> {
-    let reason = |answer: &Answer| {
-        answer.report.as_ref().err().map(|why| format!("{}: {why}", answer.address))
-    };
-    let reasons = Vec::from_iter(answers.iter().filter_map(reason));
+    let reasons = Vec::from_iter(answers.iter().filter_map(Answer::problem));
     let all = before.iter().flat_map(|answer| &answer.report).count();
     let done = answers.len() - reasons.len();
     if done >= all {
@@ -70,7 +67,7 @@ pub(super) fn require_confirmed(before: &[Answer], answers: &[Answer]) -> Result
     } else {
         Err(Failure::new(format!(
             "{done} of {all} servers have confirmed the threshold. {}",
-            reasons.join(". ")
+            ops::said_once(reasons)
         )))
     }
 }

@@ -15,6 +15,11 @@ impl Member {
         self.recovered.ensemble.filter(|_| self.recovered.integrity.has_usable_history())
     }
 
+    /// The id of this server's ensemble, once it is confirmed.
+    pub fn ensemble_id(&self) -> Option<u64> {
+        EnsembleId::confirmed(self.own_ensemble())
+    }
+
     /// The id to assign as a leader if no learner has one; 0 for none. An ensemble that has
     /// run before gets one only if no server has an older one, which would then count as foreign.
     pub(super) fn new_ensemble_id(&self) -> u64 {

@@ -174,6 +174,7 @@ impl Member {
             accepted: self.recovered.position.accepted,
             history_end: self.history_end(history),
             ensemble: self.recovered.ensemble,
+            supports_forwarding: true,
             digests: self.verification.digests.recent.clone(),
             client_port: self.settings.client_port,
             has_access_control: true,

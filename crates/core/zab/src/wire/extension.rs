@@ -134,6 +134,8 @@ pub struct Status {
     /// Whether the sender's history has only sessions, and no node. Earlier releases end before
     /// this field.
     pub is_unused: bool,
+    /// Whether the sender knows [`super::Forwarding`]. Earlier releases end before this field.
+    pub supports_forwarding: bool,
     /// `None` if the sender detects no stalls. Earlier releases end before this field.
     pub health: Option<Health>,
 }
@@ -207,6 +209,7 @@ impl Status {
         }
         out.put_i64(self.copy_of.map_or(-1, |server| server.0));
         out.put_bool(self.is_unused);
+        out.put_bool(self.supports_forwarding);
         if let Some(health) = self.health {
             health.encode(out);
         }
@@ -237,6 +240,7 @@ impl Status {
             // An earlier release does not remember whether it has taken a snapshot.
             copy_of: Some(r.i64().map_or(UNKNOWN_SOURCE, ServerId)).filter(|id| id.0 >= 0),
             is_unused: r.bool().unwrap_or(false),
+            supports_forwarding: r.bool().unwrap_or(false),
             health: Health::decode(r),
         })
     }
@@ -295,6 +299,7 @@ mod tests {
                 client_port: 2181,
                 has_access_control: at == 3,
                 is_unused: at == 1,
+                supports_forwarding: at == 2,
                 copy_of: (at == 2).then_some(ServerId(0)),
                 health: None,
             };

@@ -12,6 +12,7 @@
 mod auth_id_cache;
 mod error;
 mod extension;
+mod forwarding;
 mod frame;
 mod from_leader;
 mod from_learner;
@@ -26,6 +27,7 @@ mod transfer;
 pub use auth_id_cache::AuthIdCache;
 pub use error::Error;
 pub use extension::{Extension, Health, Status, Upstream};
+pub use forwarding::{FORWARDING_TAG, Forwarding, Ticket};
 pub use frame::{ELECTION_MESSAGE_MAX_BYTES, ElectionFrames, put_election_frame};
 pub use from_leader::{FromLeader, ProposedTxn};
 pub use from_learner::{ForwardedRequest, FromLearner};

@@ -7,6 +7,8 @@ use reqwest::{StatusCode, Url};
 use serde_json::Value;
 use tls::rustls;
 
+use super::{is_client_port, server_name};
+
 /// Why a request to the admin port has failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -67,6 +69,15 @@ impl Error {
         }
     }
 
+    /// The text without the server's name, for a message that has that name already.
+    pub fn cause(&self) -> String {
+        match self {
+            Error::Io { cause, advice, .. } => format!("it cannot be reached: {cause}. {advice}"),
+            Error::Refused { status, message, .. } => format!("{message}{}", next_step(*status)),
+            other => other.to_string(),
+        }
+    }
+
     /// A failed connection, or a response that ended early.
     pub fn io(url: &Url, error: &(dyn std::error::Error + 'static)) -> Self {
         let innermost = std::iter::successors(Some(error), |error| inner(*error)).last();
@@ -83,6 +94,7 @@ impl Error {
             Some(rustls::Error::AlertReceived(_)) => {
                 "It may need a client certificate that it trusts; see --cert and --key"
             }
+            _ if is_client_port(url) => "Check that the server runs",
             _ if is_answered && url.scheme() == "http" => {
                 "If this port uses TLS, write https:// and pass --cacert. Otherwise check that \
                  --admin names the admin port (admin.serverPort, 8080 by default)"
@@ -92,17 +104,17 @@ impl Error {
                  (admin.serverPort, 8080 by default)"
             }
         };
-        Error::Io { server: origin(url), cause: innermost.to_string(), advice }
+        Error::Io { server: server_name(url), cause: innermost.to_string(), advice }
     }
 
     /// A stream that the server has ended early.
     pub fn ended(url: &Url, cause: &str) -> Self {
-        Error::Ended { server: origin(url), cause: cause.to_owned() }
+        Error::Ended { server: server_name(url), cause: cause.to_owned() }
     }
 
     /// A response that cannot be parsed.
     pub fn malformed(url: &Url, cause: &dyn Display) -> Self {
-        Error::Malformed { server: origin(url), cause: cause.to_string() }
+        Error::Malformed { server: server_name(url), cause: cause.to_string() }
     }
 
     pub(crate) fn refused(url: &Url, status: StatusCode, text: &[u8]) -> Self {
@@ -115,7 +127,7 @@ impl Error {
             line
         };
         let message = line.chars().filter(|c| !c.is_control()).take(1000).collect();
-        Error::Refused { server: origin(url), status, message, body }
+        Error::Refused { server: server_name(url), status, message, body }
     }
 }
 
@@ -127,10 +139,6 @@ fn inner<'a>(
         Some(wrapped) => Some(wrapped),
         None => error.source(),
     }
-}
-
-fn origin(url: &Url) -> String {
-    url.origin().ascii_serialization()
 }
 
 fn next_step(status: StatusCode) -> &'static str {

@@ -1,7 +1,8 @@
-//! The client of a server's admin port.
+//! The client of a server's HTTP routes, on its admin port or its client port.
 
 mod error;
 mod lines;
+mod members;
 mod options;
 
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use tls::Reloadable;
 
 pub use error::Error;
 pub use lines::Lines;
+pub use members::{is_client_port, server_name, through};
 pub use options::{Options, parse_url};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -27,6 +29,8 @@ const REFUSAL_MAX_BYTES: usize = 64 << 10;
 pub struct AdminClient {
     /// Follows the files of `--cacert`, `--cert` and `--key`.
     http: Arc<Reloadable<reqwest::Client>>,
+    /// For client ports with TLS.
+    client_port_http: Option<reqwest::Client>,
     urls: Vec<Url>,
     authorization: Option<HeaderValue>,
     on_reload_error: Option<fn(&tls::ReloadError)>,
@@ -54,7 +58,10 @@ impl AdminClient {
         {
             report(&error);
         }
-        let request = self.http.current().request(method, url);
+        let request = match &self.client_port_http {
+            Some(http) if is_client_port(server) => http.request(method, url),
+            _ => self.http.current().request(method, url),
+        };
         match &self.authorization {
             Some(value) => request.header(AUTHORIZATION, value.clone()),
             None => request,

@@ -8,8 +8,9 @@ use reqwest::header::HeaderValue;
 use reqwest::redirect::Policy;
 use reqwest::{Certificate, Identity, Url};
 use tls::Reloadable;
+use tls::rustls::ClientConfig;
 
-use super::{AdminClient, CONNECT_TIMEOUT, Error, READ_TIMEOUT};
+use super::{AdminClient, CONNECT_TIMEOUT, Error, READ_TIMEOUT, is_client_port};
 
 const DEFAULT_PORT: u16 = 8080;
 
@@ -24,6 +25,8 @@ pub struct Options {
     pub cert: Option<PathBuf>,
     /// The private key of `cert`, as PEM.
     pub key: Option<PathBuf>,
+    /// Replaces those three for client ports, where Java's stores count too.
+    pub client_port_tls: Option<Arc<ClientConfig>>,
     /// Called when changed TLS files cannot be used. Requests go on with the previous ones.
     pub on_reload_error: Option<fn(&tls::ReloadError)>,
 }
@@ -41,11 +44,15 @@ impl Options {
         let auth = self.auth.as_deref();
         let authorization = auth.map(authorization).transpose()?;
         let args = self.clone();
-        let is_plain = urls.iter().all(|url| url.scheme() == "http");
+        let with_tls = |tls: &ClientConfig| build(builder().tls_backend_preconfigured(tls.clone()));
+        let client_port_http = self.client_port_tls.as_deref().map(with_tls).transpose()?;
+        let has_own_tls = |url| client_port_http.is_some() && is_client_port(url);
+        let is_plain = urls.iter().all(|url| url.scheme() == "http" || has_own_tls(url));
         let files = [&self.cacert, &self.cert, &self.key].into_iter().flatten().cloned().collect();
         let http = Reloadable::new(files, move || args.http_client(is_plain))?;
         Ok(AdminClient {
             http: Arc::new(http),
+            client_port_http,
             urls,
             authorization,
             on_reload_error: self.on_reload_error,
@@ -53,13 +60,7 @@ impl Options {
     }
 
     fn http_client(&self, is_plain: bool) -> Result<reqwest::Client, Error> {
-        // Credentials go to the named servers only: no proxy, no redirect.
-        let mut http = reqwest::Client::builder()
-            .no_proxy()
-            .redirect(Policy::none())
-            .http1_only()
-            .connect_timeout(CONNECT_TIMEOUT)
-            .read_timeout(READ_TIMEOUT);
+        let mut http = builder();
         if let Some(path) = &self.cacert {
             let trusted = Certificate::from_pem_bundle(&read(path)?).unwrap_or_default();
             if trusted.is_empty() {
@@ -78,11 +79,25 @@ impl Options {
             })?;
             http = http.identity(identity);
         }
-        http.build().map_err(|error| {
-            let cause = std::error::Error::source(&error).unwrap_or(&error);
-            Error::Usage(format!("cannot set up HTTPS: {cause}. Check --cacert, --cert and --key"))
-        })
+        build(http)
     }
+}
+
+/// Credentials go to the named servers only: no proxy, no redirect.
+fn builder() -> reqwest::ClientBuilder {
+    reqwest::Client::builder()
+        .no_proxy()
+        .redirect(Policy::none())
+        .http1_only()
+        .connect_timeout(CONNECT_TIMEOUT)
+        .read_timeout(READ_TIMEOUT)
+}
+
+fn build(http: reqwest::ClientBuilder) -> Result<reqwest::Client, Error> {
+    http.build().map_err(|error| {
+        let cause = std::error::Error::source(&error).unwrap_or(&error);
+        Error::Usage(format!("cannot set up HTTPS: {cause}. Check --cacert, --cert and --key"))
+    })
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, Error> {

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::load::Answer;
-use crate::{escape_controls, time_text};
+use crate::{escape_controls, grouped, time_text};
 
 /// Clocks that differ by less are taken to agree, so that the times are those of the servers' logs.
 const CLOCK_TOLERANCE_MS: i64 = 500;
@@ -57,8 +57,20 @@ pub fn slow_json(answers: &[Answer], rows: usize) -> Value {
     json!({ "servers": servers_json(answers), "requests": slow_requests(answers, rows) })
 }
 
-/// What a reader has to know about a server: that it is missing, or its clock differs.
-pub fn remark(answer: &Answer) -> Option<String> {
+/// What a reader has to know about the servers: that some are missing, or their clocks differ.
+pub fn remarks(answers: &[Answer]) -> Vec<String> {
+    let line = |(names, remark): (String, String)| {
+        if names.contains(", ") {
+            format!("each of {names} {remark}")
+        } else {
+            format!("{names} {remark}")
+        }
+    };
+    grouped(answers.iter().filter_map(remark)).into_iter().map(line).collect()
+}
+
+/// The server's name, and the rest of a sentence about it.
+fn remark(answer: &Answer) -> Option<(String, String)> {
     let id = answer.id.map(|id| format!("server {id} at ")).unwrap_or_default();
     let remark = match answer.report.as_ref().map(|report| report.clock_ahead_ms) {
         Err(why) => format!("is not shown: {why}"),
@@ -69,7 +81,15 @@ pub fn remark(answer: &Answer) -> Option<String> {
             if ms > 0 { "ahead of" } else { "behind" }
         ),
     };
-    Some(format!("{id}{} {remark}", answer.address))
+    Some((format!("{id}{}", answer.address), remark))
+}
+
+/// Completes a statement that nothing was found, if a server is missing.
+pub fn scope(answers: &[Answer]) -> String {
+    match answers.iter().flat_map(|answer| &answer.report).count() {
+        count if count == answers.len() => String::new(),
+        count => format!(" on {count} of {} servers; the rest is unknown", answers.len()),
+    }
 }
 
 fn servers_json(answers: &[Answer]) -> Value {
@@ -94,7 +114,7 @@ pub(crate) fn now_ms() -> i64 {
 }
 
 /// Corrects the times of a report that has just arrived, so that those of all servers compare.
-pub(crate) fn by_own_clock(mut report: Report, asked_ms: i64) -> Report {
+pub fn by_own_clock(mut report: Report, asked_ms: i64) -> Report {
     let ahead_ms =
         report.time.map_or(0, |time| time.saturating_sub(time.max(asked_ms).min(now_ms())));
     if ahead_ms.saturating_abs() > CLOCK_TOLERANCE_MS {

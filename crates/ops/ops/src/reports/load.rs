@@ -51,6 +51,11 @@ pub struct Answer {
 }
 
 impl Answer {
+    /// The address, and why the server has not reported.
+    pub fn problem(&self) -> Option<(String, String)> {
+        self.report.as_ref().err().map(|why| (self.address.clone(), why.clone()))
+    }
+
     pub fn to_json(&self) -> Value {
         let Answer { id, address, report } = self;
         match report {

@@ -16,6 +16,9 @@ use crate::probe::server_id_of;
 /// A server that takes longer is marked, and the others are shown.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
+/// The answer for a server that cannot be asked by HTTP.
+pub const NO_ROUTE: &str = "it has no route /load: Apache ZooKeeper or an older Oxkeeper";
+
 /// The port at which a server is asked.
 pub enum Source {
     ClientPort(Client),
@@ -42,6 +45,8 @@ impl Source {
         };
         let late = |_| Err(format!("no answer within {} s", TIMEOUT.as_secs()));
         let report = timeout(TIMEOUT, asking).await.unwrap_or_else(late);
+        // Without its address, the problem of one server equals that of the next.
+        let report = report.map_err(|why| why.replace(&format!("{address}: "), ""));
         let id = match (&report, &self) {
             (Ok(report), _) => Some(report.server),
             (Err(_), Source::ClientPort(client)) => server_id_of(client),
@@ -74,12 +79,10 @@ async fn at_admin_port(
         Ok(by_own_clock(admin_port::json(AdminClient::send(url, request).await?).await?, asked_ms))
     };
     report.await.map_err(|error| match error {
-        admin_port::Error::Refused { status, .. } if status.as_u16() == 404 => {
-            format!("it has no route {ROUTE}: Apache ZooKeeper or an older Oxkeeper")
-        }
+        admin_port::Error::Refused { status, .. } if status.as_u16() == 404 => NO_ROUTE.to_owned(),
         admin_port::Error::Refused { status, .. } if status.as_u16() == 400 => {
             LoadError::Outdated.to_string()
         }
-        error => error.to_string(),
+        error => error.cause(),
     })
 }

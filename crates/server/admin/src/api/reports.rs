@@ -4,15 +4,21 @@ use std::time::Duration;
 
 use admin_types::query::Query;
 use admin_types::report::Report;
+use admin_types::slow::THRESHOLD_ROUTE;
+use axum::http::StatusCode;
 use client::Server;
 use futures_util::future::join_all;
+use ops::reports::incidents::by_own_clock;
 use ops::reports::load::{self, Answer, LoadError};
+use serde::de::IgnoredAny;
+use server::control::wall_ms;
 use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::api::error::Result;
 use crate::api::jobs::on_thread;
-use crate::{Access, MemberPort};
+use crate::members::forward;
+use crate::{Access, MemberPort, RouteError};
 
 /// A member that takes longer is marked, and the others are shown.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -45,10 +51,12 @@ impl Reports<'_> {
     async fn ask(&self, member: &MemberPort, own: &Report) -> Answer {
         let host = member.host.clone();
         let address = member.port.map_or(host.clone(), |port| Server { host, port }.to_string());
-        let report = match member.port {
-            _ if member.is_own => Ok(own.clone()),
-            None => Err("its client port is not in the server list".to_owned()),
-            Some(_) => self.ask_other(member, &address).await,
+        let report = if member.is_own { Ok(own.clone()) } else { self.forward(member).await };
+        let report = match report {
+            Err(error) if error.status == StatusCode::NOT_FOUND && member.port.is_some() => {
+                self.ask_client_port(member, &address).await
+            }
+            report => report.map_err(|error| error.message()),
         };
         let report = report.and_then(|report| {
             if report.server == member.id {
@@ -60,7 +68,18 @@ impl Reports<'_> {
         Answer { id: Some(member.id), address, report }
     }
 
-    async fn ask_other(&self, member: &MemberPort, address: &str) -> Result<Report, String> {
+    async fn forward(&self, member: &MemberPort) -> Result<Report, RouteError> {
+        if let Some(threshold_ms) = self.threshold_ms {
+            let body = Some(threshold_ms.to_string());
+            forward::report::<IgnoredAny>(self.access, member.id, THRESHOLD_ROUTE, body).await?;
+        }
+        let asked_ms = wall_ms();
+        let report = forward::report(self.access, member.id, &self.query.to_target(), None).await?;
+        Ok(by_own_clock(report, asked_ms))
+    }
+
+    /// For an earlier release, which takes no forwarded requests.
+    async fn ask_client_port(&self, member: &MemberPort, address: &str) -> Result<Report, String> {
         let client = self
             .api
             .sessions

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin_types::routes::ACCESS_STATUS;
 use axum::Extension;
 use axum::body::Bytes;
 use axum::extract::{Query, State};
@@ -21,6 +22,7 @@ use crate::api::Api;
 use crate::api::error::{Error, Result};
 use crate::api::jobs::on_thread;
 use crate::api::request::{Caller, NodePath, parse_body};
+use crate::members::forward;
 use crate::{Access, MemberPort, json_response};
 
 /// A member that takes longer is marked, and the others are shown.
@@ -84,6 +86,16 @@ pub(crate) async fn refusals(
 async fn ask(api: &Api, access: &Access, member: &MemberPort) -> ServerRefusals {
     let host = member.host.clone();
     let address = member.port.map_or(host.clone(), |port| Server { host, port }.to_string());
+    if !member.is_own {
+        match forward::report(access, member.id, ACCESS_STATUS, None).await {
+            // An earlier release is asked at its client port.
+            Err(error) if error.status == StatusCode::NOT_FOUND => {}
+            status => {
+                let status = status.map_err(|error| error.message());
+                return ServerRefusals::new(Some(member.id), address, status);
+            }
+        }
+    }
     let asking = async {
         let client = match member.port {
             _ if member.is_own => {

@@ -16,8 +16,8 @@ use peer::auth::{Outcome, Rules};
 use proto::{AclList, Id, path, perms};
 use rbac::{Capability, Login};
 use server::control::{
-    Attempt, Denial, Grant, HttpCaller, Interface, MemberPort, Origin, PASSWORD_POLL, Principal,
-    ServerHandle, TooManyAttempts, Verdict,
+    Attempt, Denial, Entrance, Grant, HttpCaller, Interface, MemberPort, Origin, PASSWORD_POLL,
+    Principal, ServerHandle, TooManyAttempts, Verdict,
 };
 
 use super::credentials::{self, Credentials, CredentialsError};
@@ -39,6 +39,7 @@ pub struct Access {
     connection: Connection,
     address: SocketAddr,
     origin: Origin,
+    entrance: Entrance,
     interface: Interface,
     ids: Arc<[Id]>,
     digest: Option<Arc<[u8]>>,
@@ -59,6 +60,7 @@ impl Access {
         Access {
             server,
             connection: caller.connection.clone(),
+            entrance: caller.entrance,
             address: SocketAddr::new(address, caller.port),
             origin,
             interface,
@@ -139,7 +141,33 @@ impl Access {
 
     /// Decides by the present ACL of `/` whether the caller has a capability, and logs nothing.
     pub(crate) fn authorize(&self, capability: Capability) -> Result<Grant, Denial> {
-        self.server.authorize(self.principal(), capability, self.interface)
+        if self.entrance != Entrance::ClientPort {
+            return self.server.authorize(self.principal(), capability, self.interface);
+        }
+        // A site may rely on its closed admin port, so neither an address nor an ACL counts here.
+        let ids = Vec::from_iter(self.ids.iter().filter(|id| id.scheme() != "ip").cloned());
+        let login = Principal { ids: &ids, ..self.principal() };
+        match self.server.authorize(login, capability, self.interface) {
+            Ok(Grant::RootAcl | Grant::OwnMachine | Grant::OpenRoot)
+            | Err(Denial::NotLocal | Denial::OnlyNamed) => Err(Denial::NotNamed),
+            outcome => outcome,
+        }
+    }
+
+    /// Refuses a caller who has no capability at all.
+    pub(super) fn require_administrator(&self) -> Result<(), Refusal> {
+        if self.grant.is_none() {
+            self.authorize(Capability::Observe)?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn entrance(&self) -> Entrance {
+        self.entrance
+    }
+
+    pub(crate) fn caller(&self) -> HttpCaller {
+        HttpCaller { address: self.address, origin: self.origin, ids: self.ids.clone() }
     }
 
     /// Whether a restore by this caller may bring other users, roles and limits.
@@ -202,10 +230,7 @@ impl Access {
     /// # Errors
     /// If a limit of connections is reached.
     pub fn connect(&self) -> io::Result<TcpStream> {
-        let address = self.address;
-        let origin = self.origin;
-        let ids = self.ids.clone();
-        self.server.connect_as(HttpCaller { address, origin, ids })
+        self.server.connect_as(self.caller())
     }
 
     /// Whether the caller may read the node at `path`, if it has this ACL.

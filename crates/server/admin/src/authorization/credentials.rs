@@ -8,7 +8,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, Version};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use proto::Id;
-use server::control::{Origin, ServerHandle};
+use server::control::{Entrance, Origin, ServerHandle};
 use tls::Use;
 use tls::rustls::pki_types::UnixTime;
 
@@ -98,7 +98,8 @@ pub(super) fn from_headers(headers: &HeaderMap) -> Result<Credentials, Credentia
 
 /// The caller's address, which is that in `X-Forwarded-For` if the header is trusted.
 pub(super) fn locate(server: &ServerHandle, caller: &Caller, request: &Parts) -> (IpAddr, Origin) {
-    let is_trusted = server.config().admin.use_x_forwarded_for;
+    let is_trusted =
+        server.config().admin.use_x_forwarded_for && caller.entrance == Entrance::HttpPort;
     // The proxy appends the address that it saw; the caller may have written the earlier ones.
     let header =
         request.headers.get_all("x-forwarded-for").iter().next_back().filter(|_| is_trusted);

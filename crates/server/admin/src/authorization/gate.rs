@@ -11,7 +11,7 @@ use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use rbac::Capability;
-use server::control::{AccessLog, Attempt, Interface, Outcome};
+use server::control::{AccessLog, Attempt, Entrance, Interface, Outcome};
 use tracing::error;
 
 use super::access::Access;
@@ -23,6 +23,7 @@ use crate::context::{Admin, Caller};
 use crate::http::body::{with_check, with_guard};
 use crate::http::request_memory::count_response;
 use crate::http::route_error::RouteError;
+use crate::members::forward::{self, Addressee};
 
 /// The declarations of one router.
 #[derive(Clone)]
@@ -59,12 +60,27 @@ pub(crate) async fn guard(
     let is_change =
         !method.is_safe() || matches!(requirement, Requirement::Capability(Capability::Backup, _));
     let has_credentials = super::credentials::has_credentials(request.headers());
-    let handler = |request| next.run(request);
-    match pass(&gate.admin, Interface::Oxkeeper, requirement, is_change, request, handler).await {
+    let entrance = request.extensions().get::<Caller>().map(|caller| caller.entrance);
+    if entrance == Some(Entrance::Member) && !forward::ROUTES.contains(&path) {
+        return RouteError::new(StatusCode::NOT_FOUND, "this route is not served to other members")
+            .into_response();
+    }
+    let admin = &gate.admin;
+    let handler = |request: Request| async move {
+        match request.extensions().get() {
+            Some(&Addressee(member)) if member != admin.server.id() => {
+                forward::relay(admin, member, request).await.into_response()
+            }
+            _ => next.run(request).await,
+        }
+    };
+    match pass(admin, Interface::Oxkeeper, requirement, is_change, request, handler).await {
         Ok(response) => response,
         // The API takes a caller without credentials for one that is known by its address.
         Err(refusal) => {
-            refusal.into_error(has_credentials || console::is_api(path)).into_response()
+            let is_identified =
+                has_credentials || console::is_api(path) || entrance == Some(Entrance::Member);
+            refusal.into_error(is_identified).into_response()
         }
     }
 }
@@ -92,7 +108,17 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     let caller = head.extensions.remove::<Caller>().expect("the listener adds the caller");
     caller.connection.mark_used();
     let mut access = Access::anonymous(admin.server.clone(), &caller, &head, interface);
-    let admitted = admit(&mut access, requirement, is_change, &caller, &head.headers).await;
+    let headers = &head.headers;
+    let admitted = match caller.entrance {
+        Entrance::HttpPort => admit(&mut access, requirement, is_change, &caller, headers).await,
+        Entrance::ClientPort => {
+            admit_at_client_port(&mut access, is_change, &caller, headers).await
+        }
+        Entrance::Member => access.sign_in(&caller, &HeaderMap::new()).and_then(|()| {
+            access.note_grant();
+            access.require_administrator()
+        }),
+    };
     head.extensions.insert(access.clone());
     let account = access.memory();
     let is_read = head.method.is_safe();
@@ -135,6 +161,26 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     }
     let check = move || recheck(&access, capability, operation);
     Ok(response.map(|body| with_guard(with_check(body, check), reserved)))
+}
+
+/// Whatever the route requires, a client port takes only an administrator's login, and only with
+/// the TLS that the admin port requires.
+async fn admit_at_client_port(
+    access: &mut Access,
+    is_change: bool,
+    caller: &Caller,
+    headers: &HeaderMap,
+) -> Result<(), Refusal> {
+    let settings = &access.config().admin;
+    let presented = super::credentials::presented_ids(access.server(), caller);
+    let has_certificate = presented.as_ref().is_ok_and(|ids| !ids.is_empty());
+    if settings.force_https
+        && !(caller.is_secure && (has_certificate || !settings.need_client_auth))
+    {
+        return Err(Refusal::NeedsTls);
+    }
+    admit(access, Requirement::Client, is_change, caller, headers).await?;
+    access.require_administrator()
 }
 
 /// Checks the browser's origin, the credentials and the required login, but no capability.

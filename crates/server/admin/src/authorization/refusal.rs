@@ -15,6 +15,11 @@ pub(crate) enum Refusal {
     /// The `Authorization` header cannot be used.
     #[error("{0}")]
     Credentials(CredentialsError),
+    #[error(
+        "admin.forceHttps is set, so this needs a port with TLS, and with admin.needClientAuth a \
+         client certificate"
+    )]
+    NeedsTls,
     #[error(transparent)]
     Throttled(#[from] TooManyAttempts),
     #[error(transparent)]
@@ -53,7 +58,9 @@ impl Refusal {
             Refusal::Credentials(_) => (StatusCode::UNAUTHORIZED, Code::NotSignedIn),
             Refusal::Throttled(_) => (StatusCode::TOO_MANY_REQUESTS, Code::Limit),
             Refusal::Denied(Denial::Loading) => (StatusCode::SERVICE_UNAVAILABLE, Code::NoQuorum),
-            Refusal::Denied(Denial::Disabled { .. }) => (StatusCode::FORBIDDEN, Code::Disabled),
+            Refusal::Denied(Denial::Disabled { .. }) | Refusal::NeedsTls => {
+                (StatusCode::FORBIDDEN, Code::Disabled)
+            }
             Refusal::Denied(denial) if denial.is_unauthenticated() => {
                 (StatusCode::UNAUTHORIZED, Code::NotSignedIn)
             }

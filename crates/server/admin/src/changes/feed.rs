@@ -266,7 +266,12 @@ impl Feed<'_> {
     fn progress(&mut self, position: Position) -> Result<(), RouteError> {
         let zxid = position.zxid();
         let stamp = self.stamp(zxid);
-        Ok(self.encoder.progress(position, stamp, self.consumer.warning(zxid), self.out)?)
+        // Other callers may not even learn that such a node has changed.
+        let is_told =
+            self.filter.has_hidden() && self.access.authorize(Capability::Observe).is_ok();
+        let text = "this caller may not read part of the subtree, so some changes are hidden";
+        let warning = self.consumer.warning(zxid).or(is_told.then_some(text));
+        Ok(self.encoder.progress(position, stamp, warning, self.out)?)
     }
 
     /// What identifies the history up to `zxid`, if the consumer may resume with it.

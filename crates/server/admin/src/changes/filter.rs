@@ -24,6 +24,7 @@ pub(super) struct Consumer<'a> {
 pub(super) struct Filter<'a> {
     consumer: Consumer<'a>,
     revocations: Revocations<'a>,
+    has_hidden: bool,
 }
 
 impl<'a> Consumer<'a> {
@@ -34,7 +35,7 @@ impl<'a> Consumer<'a> {
             move |path: &str, acl: &AclList| server.rules().allows(path, acl, perms::READ, ids);
         let revocations =
             Revocations::after(server.history(), after, &options.path, may_read, account)?;
-        Ok(Filter { consumer: self, revocations })
+        Ok(Filter { consumer: self, revocations, has_hidden: false })
     }
 
     /// Why the path's own changes after `position` are hidden, if they are.
@@ -65,7 +66,17 @@ impl Filter<'_> {
             && (options.types.is_empty() || options.types.contains(&type_of(change)))
             && options.user.as_deref().is_none_or(is_by)
             && until.is_none_or(|until| !until.precedes(change));
-        Ok(is_wanted && after.precedes(change) && self.may_read(change)?)
+        if !is_wanted || !after.precedes(change) {
+            return Ok(false);
+        }
+        let may_read = self.may_read(change)?;
+        self.has_hidden |= !may_read;
+        Ok(may_read)
+    }
+
+    /// Whether a change that the consumer has asked for was left out.
+    pub(super) fn has_hidden(&self) -> bool {
+        self.has_hidden
     }
 
     /// Whether to send a version from a snapshot, which may be older than the position of the

@@ -1,7 +1,9 @@
 //! The HTTP ports: listeners, connections, timeouts, bodies and the limits on them.
 
+pub(super) mod adopted;
 pub(super) mod body;
 pub(super) mod connections;
+pub(super) mod endpoint;
 pub(super) mod listen;
 mod ports;
 mod read_timeout;

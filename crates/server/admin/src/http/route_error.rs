@@ -27,6 +27,10 @@ impl RouteError {
         self.body[field] = value.into();
         self
     }
+
+    pub(crate) fn message(&self) -> String {
+        self.body["error"].as_str().unwrap_or_default().to_owned()
+    }
 }
 
 impl IntoResponse for RouteError {

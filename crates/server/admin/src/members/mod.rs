@@ -1,4 +1,5 @@
 //! The servers of the ensemble: their state, leader transfer and reconfiguration.
 
 pub(super) mod changes;
+pub(super) mod forward;
 pub(super) mod list;

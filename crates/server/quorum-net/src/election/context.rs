@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use proto::ServerId;
 use zab::wire::InitialMessage;
 
+use super::forwarding::Forwards;
 use super::peer::{Change, Peer};
 use super::{ElectionEvent, ElectionSettings};
 use crate::handshake_slots::HandshakeSlots;
@@ -32,6 +33,7 @@ pub(super) struct ElectionContext {
     peers: Mutex<BTreeMap<ServerId, Arc<Peer>>>,
     /// Limits the connections that have not completed their handshake.
     pub(super) slots: HandshakeSlots,
+    pub(super) forwards: Forwards,
     last_number: AtomicU64,
     next_anonymous: AtomicI64,
 }
@@ -55,6 +57,7 @@ impl ElectionContext {
             events,
             peers: Mutex::default(),
             slots: HandshakeSlots::default(),
+            forwards: Forwards::default(),
             last_number: AtomicU64::new(0),
             next_anonymous: AtomicI64::new(-1),
         })
@@ -62,6 +65,7 @@ impl ElectionContext {
 
     pub(super) fn emit(&self, event: ElectionEvent) {
         if !self.shutdown.is_triggered() {
+            self.forwards.observe(&event);
             (self.events)(event);
         }
     }

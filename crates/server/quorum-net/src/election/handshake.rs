@@ -8,9 +8,12 @@ use std::time::Instant;
 use proto::ServerId;
 use thiserror::Error;
 use tracing::{info, warn};
-use zab::wire::{ANONYMOUS_OBSERVER, Decoded, HostPort, InitialMessage};
+use zab::wire::{
+    ANONYMOUS_OBSERVER, Decoded, FORWARDING_TAG, Forwarding, HostPort, InitialMessage,
+};
 
 use super::context::ElectionContext;
+use super::forwarding;
 use super::link::{MESSAGE_MAX_BYTES, TCP_USER_TIMEOUT, attach, serve_link};
 use super::members::add_non_member;
 use super::peer::{Link, Offered, Peer};
@@ -42,6 +45,8 @@ enum Refusal {
     DuplicateId(i64),
     #[error("{0}")]
     Auth(#[from] AuthError),
+    #[error("it forwards a request in the name of server {0}, but {1}")]
+    Unconfirmed(i64, io::Error),
     #[error("too many servers that are not in the server list are connected")]
     TooManyNonMembers,
     #[error("{EVICTED}")]
@@ -60,6 +65,7 @@ impl Refusal {
             Refusal::Unknown(_) => "unknown",
             Refusal::DuplicateId(_) => "duplicate id",
             Refusal::Auth(_) => "sasl",
+            Refusal::Unconfirmed(..) => "forwarding",
             Refusal::TooManyNonMembers => "non-members",
             Refusal::Evicted => "evicted",
             Refusal::OutOfResources(_) => "resources",
@@ -105,44 +111,82 @@ fn handshake(
             Refusal::NoInitialMessage(error)
         }
     })?;
-    stream.set_tcp_user_timeout(TCP_USER_TIMEOUT).map_err(Refusal::NoInitialMessage)?;
     let Stream { reading, mut writing } = stream;
     let number = context.next_number();
     let mut inbound = Inbound::new(reading, MESSAGE_MAX_BYTES);
     let handshake = SaslHandshake { inbound: &mut inbound, writing: &mut writing, limit: &limit };
-    let initial_message = identify(context, handshake);
+    let opening = identify(context, handshake);
     if slot.is_evicted() {
         return Err(Refusal::Evicted);
     }
+    let InitialMessage { server, addresses } = match opening? {
+        Opening::Probe => return Ok(()),
+        Opening::Votes(message) => message,
+        Opening::Forwarding(message) => {
+            let sender = message.sender.0;
+            let received = forwarding::receive(context, message, inbound.into_stream(), writing);
+            drop(slot);
+            if let Some(event) = received.map_err(|error| Refusal::Unconfirmed(sender, error))? {
+                context.emit(event);
+            }
+            return Ok(());
+        }
+    };
     drop(slot);
-    let Some(InitialMessage { server, addresses }) = initial_message? else { return Ok(()) };
+    writing.set_tcp_user_timeout(TCP_USER_TIMEOUT).map_err(Refusal::NoInitialMessage)?;
     let has_address = !addresses.is_empty();
     let announced = addresses.into_iter().filter(is_usable).collect();
     let link = Link { number, writing, announced, since: Instant::now() };
     receive_server(context, server, has_address, link, inbound)
 }
 
-/// Reads the initial message and authenticates its sender.
+/// What a connection is for.
+enum Opening {
+    /// It was closed without a byte.
+    Probe,
+    Votes(InitialMessage),
+    Forwarding(Forwarding),
+}
+
+/// Reads the first message and authenticates its sender.
 fn identify(
     context: &ElectionContext,
-    handshake: SaslHandshake<'_>,
-) -> Result<Option<InitialMessage>, Refusal> {
-    let initial_message = read_initial_message(context, handshake.inbound)?;
-    if let (Some(_), Some(sasl)) = (&initial_message, &context.settings.sasl) {
-        sasl.admit(handshake)?;
+    mut handshake: SaslHandshake<'_>,
+) -> Result<Opening, Refusal> {
+    let sasl = context.settings.sasl.as_ref();
+    let Some(is_forwarding) = read(context, handshake.inbound, forwarding_tag)? else {
+        return Ok(Opening::Probe);
+    };
+    if is_forwarding {
+        // `oxkeeper top` causes such a connection every two seconds.
+        sasl.map(|sasl| sasl.admit_quietly(&mut handshake)).transpose()?;
+        let message = read(context, handshake.inbound, Forwarding::decode)?;
+        return Ok(message.map_or(Opening::Probe, Opening::Forwarding));
     }
-    Ok(initial_message)
+    let message = read(context, handshake.inbound, InitialMessage::decode)?;
+    sasl.map(|sasl| sasl.admit(handshake)).transpose()?;
+    Ok(message.map_or(Opening::Probe, Opening::Votes))
+}
+
+/// Whether `received` begins with the tag. Other bytes are left to be read again.
+fn forwarding_tag(received: &[u8]) -> Result<Decoded<bool>, zab::wire::Error> {
+    Ok(match received.first_chunk() {
+        None => Decoded::Incomplete,
+        Some(&FORWARDING_TAG) => Decoded::Whole { value: true, bytes: FORWARDING_TAG.len() },
+        Some(_) => Decoded::Whole { value: false, bytes: 0 },
+    })
 }
 
 /// `None` if the connection closes without sending a byte, as a TCP probe does.
-fn read_initial_message(
+fn read<T>(
     context: &ElectionContext,
     inbound: &mut Inbound<Reader>,
-) -> Result<Option<InitialMessage>, Refusal> {
+    decode: fn(&[u8]) -> Result<Decoded<T>, zab::wire::Error>,
+) -> Result<Option<T>, Refusal> {
     let timeout = Some(context.settings.handshake_timeout);
     inbound.stream().set_read_timeout(timeout).map_err(Refusal::NoInitialMessage)?;
     loop {
-        if let Decoded::Whole { value, bytes } = InitialMessage::decode(inbound.received())? {
+        if let Decoded::Whole { value, bytes } = decode(inbound.received())? {
             inbound.consume(bytes);
             inbound.stream().set_read_timeout(None).map_err(Refusal::NoInitialMessage)?;
             return Ok(Some(value));

@@ -4,6 +4,7 @@
 //! Source: `QuorumCnxManager`.
 
 mod context;
+mod forwarding;
 mod handshake;
 mod link;
 mod members;
@@ -16,6 +17,7 @@ mod settings;
 use proto::ServerId;
 use zab::wire::Notification;
 
+pub use forwarding::{ForwardError, MemberStream};
 pub use port::ElectionPort;
 pub use query::query_vote;
 pub use settings::ElectionSettings;
@@ -36,6 +38,13 @@ pub enum ElectionEvent {
     LinkUp(ServerId),
     /// The connection to this server has closed, or the server is unreachable.
     LinkDown(ServerId),
+    /// A member has opened a connection with [`ElectionPort::forward`].
+    Forwarded {
+        /// Whose request follows.
+        caller: Vec<u8>,
+        /// The connection.
+        stream: MemberStream,
+    },
     /// No election address can be bound. Java exits with code 14 in this case.
     PortFailed(PortError),
 }

@@ -9,7 +9,9 @@ use tracing::{info, warn};
 use zab::wire::{HostPort, Notification};
 
 use super::context::ElectionContext;
-use super::{ElectionEvent, ElectionSettings, handshake, members};
+use super::{
+    ElectionEvent, ElectionSettings, ForwardError, MemberStream, forwarding, handshake, members,
+};
 use crate::accept::{accept, open, to_open};
 use net::wait_for_own_name;
 
@@ -62,6 +64,15 @@ impl ElectionPort {
         if let Some(peer) = self.context.peer(to) {
             peer.send(notification);
         }
+    }
+
+    /// Opens a connection for a request to `member`, which gets it as
+    /// [`ElectionEvent::Forwarded`]. It blocks.
+    ///
+    /// # Errors
+    /// [`ForwardError`]
+    pub fn forward(&self, member: ServerId, caller: Vec<u8>) -> Result<MemberStream, ForwardError> {
+        forwarding::open(&self.context, member, caller)
     }
 
     /// Applies a membership change: `members` are all other current and joining members.

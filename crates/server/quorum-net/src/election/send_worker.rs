@@ -82,7 +82,7 @@ fn send_initial_message(
     mut stream: Stream,
     host: &str,
 ) -> io::Result<()> {
-    stream.set_tcp_user_timeout(TCP_USER_TIMEOUT)?;
+    stream.writing.set_tcp_user_timeout(TCP_USER_TIMEOUT)?;
     // One write, because Java reads the addresses with a single read.
     stream.writing.write_all(&context.initial_message)?;
     let Stream { reading, mut writing } = stream;

@@ -13,6 +13,7 @@ use std::time::Duration;
 use rustls::Connection;
 pub(crate) use system::SUPPORTS_NONBLOCKING_READS;
 
+use super::MemberStream;
 use super::tls::QuorumTls;
 use net::set_client_options;
 
@@ -110,12 +111,15 @@ impl Stream {
         Stream { reading, writing: Writer(shared) }
     }
 
-    /// Closes the connection when sent data stays unacknowledged for `timeout`. Linux only.
-    pub(super) fn set_tcp_user_timeout(&self, timeout: Duration) -> io::Result<()> {
-        #[cfg(target_os = "linux")]
-        socket2::SockRef::from(&self.writing.0.socket).set_tcp_user_timeout(Some(timeout))?;
-        let _ = timeout;
-        Ok(())
+    /// Joins the halves, at a point where the other side waits and nothing is unread.
+    pub(super) fn into_member_stream(self) -> io::Result<MemberStream> {
+        let is_drained = self.reading.waiting.is_empty();
+        drop(self.reading);
+        let shared = Arc::into_inner(self.writing.0).filter(|_| is_drained);
+        let SharedSocket { socket, tls } = shared.ok_or(ErrorKind::InvalidData)?;
+        let session =
+            |tls: TlsState| tls.session.into_inner().unwrap_or_else(PoisonError::into_inner);
+        Ok(MemberStream { socket, tls: tls.map(session).map(Box::new) })
     }
 
     /// Closes gracefully, so that written data arrives. Closing a socket with unread data resets
@@ -185,6 +189,14 @@ impl Reader {
 }
 
 impl Writer {
+    /// Closes the connection when sent data stays unacknowledged for `timeout`. Linux only.
+    pub(super) fn set_tcp_user_timeout(&self, timeout: Duration) -> io::Result<()> {
+        #[cfg(target_os = "linux")]
+        socket2::SockRef::from(&self.0.socket).set_tcp_user_timeout(Some(timeout))?;
+        let _ = timeout;
+        Ok(())
+    }
+
     /// Writes without blocking; returns how many bytes were consumed. TLS consumes all of them and
     /// keeps the ciphertext that the socket does not accept for the next [`Write::flush`].
     pub(super) fn write_nonblocking(&self, mut bytes: &[u8]) -> io::Result<usize> {

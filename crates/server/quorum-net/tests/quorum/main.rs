@@ -2,6 +2,7 @@
 
 mod common;
 mod election;
+mod forwarding;
 mod java;
 mod learners;
 #[cfg(unix)]

@@ -14,7 +14,7 @@ use crate::common::*;
 use crate::learners::{commit, connected, follow_with, lead_with};
 
 /// A server that accepts the user zk, and authenticates with this password, if any.
-fn sasl(is_required: bool, password: Option<&str>) -> QuorumSasl {
+pub fn sasl(is_required: bool, password: Option<&str>) -> QuorumSasl {
     let logins =
         "S { org.apache.zookeeper.server.auth.DigestLoginModule required user_zk=secret; };";
     let users = Users::of_section(&LoginConfig::parse(logins, |_| None).unwrap(), "S").unwrap();

@@ -40,7 +40,7 @@ pub fn super_id() -> Id {
 }
 
 /// Where a connection comes from.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Origin {
     /// A process of root or of the server's own account, which can read the data directory.
     ServerAccount,

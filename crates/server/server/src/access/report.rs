@@ -24,7 +24,7 @@ pub(crate) fn report(path: &str, rules: &Rules, config: &Config, tree: &DataTree
     explain(user, path, rules, tree)
 }
 
-fn status(rules: &Rules, config: &Config) -> Value {
+pub(crate) fn status(rules: &Rules, config: &Config) -> Value {
     let ensemble = &config.ensemble;
     let authenticates =
         (ensemble.tls.enabled && !ensemble.tls.port_unification) || ensemble.sasl.server_required;

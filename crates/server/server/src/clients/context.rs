@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicI32, AtomicUsize};
-use std::sync::mpsc;
+use std::sync::{OnceLock, mpsc};
 use std::{fmt, io};
 
 use mio::Poll;
@@ -14,6 +14,7 @@ use tree::{DataTree, Watches};
 
 use super::auth::sasl_config::ClientSasl;
 use super::connection::four_letter::FourLetterRequest;
+use super::connection::http::HandoverSink;
 use super::io::inbox::{IoInbox, IoMessage};
 use super::observe::load_report::LoadReports;
 use super::tls::config::ClientTls;
@@ -32,6 +33,7 @@ pub(crate) struct Clients {
     /// Spreads quorum connections over the threads.
     next_reactor: AtomicUsize,
     pub(crate) four_letter: Mailbox<FourLetterRequest>,
+    pub(crate) admin_server: OnceLock<HandoverSink>,
     pub(crate) connections: ConnectionLimits,
     pub(crate) throttle: ConnectionThrottle,
     pub(crate) path_stats: Option<PathStats>,
@@ -63,6 +65,7 @@ impl Clients {
             inboxes: polls.iter().map(IoInbox::new).collect::<io::Result<_>>()?,
             next_reactor: AtomicUsize::new(0),
             four_letter: Mailbox::default(),
+            admin_server: OnceLock::new(),
             connections: ConnectionLimits::new(
                 listeners.max_client_cnxns,
                 listeners.max_cnxns,

@@ -20,7 +20,9 @@ use tree::{DataTree, WatchListing, WatchSummary, Watches};
 use super::member_tls::MemberTls;
 use super::monitoring::figures::Figures;
 use super::version::Version;
-use crate::clients::{Clients, ConnInfo, FourLetterRequest, HttpCaller, IoMessage, load_report};
+use crate::clients::{
+    Clients, ConnInfo, FourLetterRequest, HandoverSink, HttpCaller, IoMessage, load_report,
+};
 use crate::clock::Clock;
 use crate::memory::MemoryUsage;
 use crate::observe::backup_age::BackupAge;
@@ -188,6 +190,16 @@ impl ServerHandle {
     /// Records that the admin port is open, so that commands can find it through the client port.
     pub fn announce_admin_port(&self, port: u16) {
         self.admin_port.get_or_init(|| port);
+    }
+
+    /// From now on, `sink` gets the HTTP connections of the client ports and of other members.
+    pub fn accept_handovers(&self, sink: HandoverSink) {
+        self.clients.admin_server.get_or_init(|| sink);
+    }
+
+    /// The mode of access control, and what this server has refused.
+    pub fn access_status(&self) -> serde_json::Value {
+        crate::access::report::status(self.rules(), self.config())
     }
 
     pub fn connection_count(&self) -> u32 {

@@ -1,5 +1,7 @@
 //! The server as a member of an ensemble: its role, leader transfers and reconfiguration.
 
+use std::io;
+use std::sync::PoisonError;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
@@ -10,7 +12,7 @@ use tracing::info;
 use zab::leader::LearnerView;
 use zab::{Epoch, ServerState, ZabState, member};
 
-use crate::control::ServerHandle;
+use crate::control::{ForwardError, HttpCaller, MemberStream, ServerHandle};
 
 /// How long a stop waits for the leader transfer: a little more than the leader's own limits.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -42,6 +44,28 @@ pub struct LeadingView {
 }
 
 impl ServerHandle {
+    /// `myid`; 0 for a standalone server.
+    pub fn id(&self) -> i64 {
+        let config = self.config();
+        config.ensemble.my_id.filter(|_| config.is_distributed()).map_or(0, |id| id.0)
+    }
+
+    /// Opens a connection to the admin server of another member, as `caller`. It blocks.
+    pub fn forward(
+        &self,
+        member: ServerId,
+        caller: &HttpCaller,
+    ) -> Result<MemberStream, ForwardError> {
+        let port = self.shared.election.lock().unwrap_or_else(PoisonError::into_inner).upgrade();
+        match port {
+            Some(port) => port.forward(member, caller.encode()),
+            None if self.config().is_distributed() => {
+                Err(io::Error::other("the asking server is starting or stopping").into())
+            }
+            None => Err(ForwardError::NotMember),
+        }
+    }
+
     /// The member state; `None` for a standalone server and in read-only mode, where Java also
     /// behaves as one (`ReadOnlyZooKeeperServer`).
     pub fn member(&self) -> Option<MemberView> {

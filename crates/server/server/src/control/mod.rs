@@ -29,6 +29,7 @@ pub use zab::ZabState;
 // The other members.
 pub use self::monitoring::member_ports::MemberPort;
 pub use self::monitoring::members::{Detail, MemberReport, Survey};
+pub use quorum_net::{ForwardError, MemberStream};
 
 // Metrics.
 pub use self::monitoring::counters::Counters;
@@ -44,7 +45,7 @@ pub use crate::access::{
     AccessLog, Attempt, Denial, Grant, Interface, Origin, PASSWORD_POLL, Principal, Source,
     TooManyAttempts, Verdict, super_id,
 };
-pub use crate::clients::HttpCaller;
+pub use crate::clients::{Entrance, Handover, HandoverSink, HttpCaller};
 pub use crate::observe::audit::Outcome;
 
 // What all ports of the process share.

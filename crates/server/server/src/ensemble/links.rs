@@ -9,14 +9,14 @@ use peer::{Input, Output};
 use proto::ServerId;
 use queues::Mailbox;
 use quorum_net::{
-    ElectionEvent, ElectionPort, LeaderEvent, LeaderLink, LearnerPort, LearnerPortError,
-    LearnerPortSettings,
+    ElectionPort, LeaderEvent, LeaderLink, LearnerPort, LearnerPortError, LearnerPortSettings,
 };
 use tracing::{info, warn};
 use zab::leader::{Item, LearnerId};
 use zab::wire::{FromLeader, FromLearner, Transfer};
 use zab::{learner, member};
 
+use super::election::open_election_port;
 use super::heartbeats::{HeartbeatRepeater, Receiver};
 use super::history::History;
 use super::inputs::{leader_inputs, learner_inputs};
@@ -100,7 +100,7 @@ impl Links {
         failures: FailureSink,
     ) -> std::io::Result<Self> {
         let core = history.core.clone();
-        let election = open_election_port(&shared, &core, &topology, &failures)?;
+        let election = open_election_port(&shared, &clients, &core, &topology, &failures)?;
         watch_keys(&shared, topology.tls(), &topology.hosts)?;
         spawn_oracle_poller(&shared, &core)?;
         let limits = member_settings(&shared.config).limits;
@@ -110,7 +110,7 @@ impl Links {
         let role = Mutex::new(Role::None);
         let commands = Mailbox::default();
         let topology = Mutex::new(topology);
-        let election = RwLock::new(Arc::new(election));
+        let election = RwLock::new(election);
         let heartbeats = HeartbeatRepeater::new(&limits);
         let names = Arc::new(LearnerNames::new(shared.events.clone()));
         Ok(Links {
@@ -227,7 +227,8 @@ impl Links {
     /// Closes the old port first, because it may hold one of the new addresses.
     fn reopen_election_port(&self, topology: &Topology) -> std::io::Result<()> {
         self.election().stop();
-        let new = Arc::new(open_election_port(&self.shared, &self.core, topology, &self.failures)?);
+        let new =
+            open_election_port(&self.shared, &self.clients, &self.core, topology, &self.failures)?;
         *self.election.write().unwrap_or_else(PoisonError::into_inner) = new;
         Ok(())
     }
@@ -413,28 +414,4 @@ fn change_text(before: &Membership, after: &Membership) -> Option<String> {
     let mut changes = Vec::from_iter(removed.map(|id| format!("server {id} is removed")));
     changes.extend(changed.map(|(id, member)| format!("server.{id}={member}")));
     (!changes.is_empty()).then(|| format!("The server list has changed: {}", changes.join(", ")))
-}
-
-fn open_election_port(
-    shared: &Shared,
-    core: &CoreHandle,
-    topology: &Topology,
-    failures: &FailureSink,
-) -> std::io::Result<ElectionPort> {
-    let core = core.clone();
-    let failures = failures.clone();
-    let events = move |event| {
-        let input = match event {
-            ElectionEvent::Notification { from, notification } => {
-                member::Input::Notification { from, notification }
-            }
-            ElectionEvent::LinkUp(server) => member::Input::LinkUp(server),
-            ElectionEvent::LinkDown(server) => member::Input::LinkDown(server),
-            ElectionEvent::PortFailed(error) => {
-                return failures.report(Failure::ElectionPort(error.to_string()));
-            }
-        };
-        core.post(Input::Member(input));
-    };
-    ElectionPort::start(topology.election(&shared.config), Arc::new(events))
 }

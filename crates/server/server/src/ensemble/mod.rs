@@ -10,6 +10,7 @@
 //! drained; only then can the next role begin.
 
 mod dynamic_config;
+mod election;
 mod heartbeats;
 mod history;
 mod inputs;

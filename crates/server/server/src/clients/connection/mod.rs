@@ -6,6 +6,7 @@ mod disconnect;
 pub(super) mod expiry;
 pub(super) mod four_letter;
 mod handshake;
+pub(super) mod http;
 mod identities;
 pub(super) mod in_process;
 pub(super) mod info;

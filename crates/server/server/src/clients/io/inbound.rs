@@ -119,6 +119,7 @@ impl IoThread<'_> {
                     conn.inbound.hold();
                     break;
                 }
+                Step::HandOver => return self.hand_over(id, bytes.into_owned()),
                 Step::Close(reason) => {
                     drop(tree);
                     return self.close_for(id, &reason);

@@ -137,7 +137,7 @@ impl IoThread<'_> {
     }
 
     /// Ends a connection and releases its watches and limits. The caller closes its socket.
-    pub(super) fn release(&mut self, id: ConnId) -> Option<Box<Conn>> {
+    pub(in crate::clients) fn release(&mut self, id: ConnId) -> Option<Box<Conn>> {
         let mut conn = self.conns.remove(&id)?;
         self.close_secure(&mut conn);
         self.end_drain(&conn);

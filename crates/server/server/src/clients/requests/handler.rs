@@ -16,6 +16,7 @@ use super::linearizable::Linearizable;
 use crate::access::PASSWORD_POLL;
 use crate::clients::authorization::AdminRequest;
 use crate::clients::connection::close_cause::CloseCause;
+use crate::clients::connection::http::is_admin_request;
 use crate::clients::connection::info::Answered;
 use crate::clients::connection::state::Conn;
 use crate::clients::context::Clients;
@@ -74,6 +75,8 @@ pub(in crate::clients) enum Step {
     Partial,
     /// The next frame has to wait.
     Held,
+    /// The connection is for the admin server.
+    HandOver,
     /// The connection must be closed.
     Close(CloseCause),
 }
@@ -122,9 +125,16 @@ impl RequestHandler<'_> {
                     None => continue,
                 }
             }
-            if conn.lifecycle.is_new() && self.is_word(conn, rest) {
-                *at = bytes.len();
-                return Step::Partial;
+            if conn.lifecycle.is_new() {
+                if self.is_word(conn, rest) {
+                    *at = bytes.len();
+                    return Step::Partial;
+                }
+                match is_admin_request(rest) {
+                    Some(true) => return Step::HandOver,
+                    Some(false) => {}
+                    None => return Step::Partial,
+                }
             }
             let frame = match next_frame(rest, self.frame_max_bytes(conn, rest)) {
                 Err(bad) => return Step::Close(CloseCause::Length(bad)),

@@ -10,7 +10,8 @@ use crate::control::ServerHandle;
 pub static PROCESS_ID: LazyLock<Option<u64>> = LazyLock::new(|| getrandom::u64().ok());
 
 impl ServerHandle {
-    /// The answer of `GET /ports`, and of `srvr` with the argument that asks for the ports.
+    /// The answer of `GET /ports`, and of `srvr` with the argument that asks for the ports. It
+    /// waits for the core.
     pub fn ports_line(&self) -> String {
         let config = self.config();
         let listeners = &self.config().listeners;
@@ -22,8 +23,16 @@ impl ServerHandle {
         let [plain, secure] = [&listeners.plain, &listeners.secure]
             .map(|listener| listener.as_ref().and_then(|listener| listener.host.as_deref()));
         let admin = port(self.admin_port().into(), Some(&config.admin.address));
+        let process = PROCESS_ID.unwrap_or_else(|| std::process::id().into());
+        let ensemble = if config.is_distributed() {
+            self.query_core(|peer| peer.member()?.ensemble_id()).flatten()
+        } else {
+            Some(process)
+        };
         let ports = Ports {
-            process: format!("{:016x}", PROCESS_ID.unwrap_or_else(|| std::process::id().into())),
+            process: format!("{process:016x}"),
+            ensemble: ensemble.map(|id| format!("{id:016x}")),
+            has_routes: true,
             id: config.ensemble.my_id.map(|id| id.0),
             is_observer: config.ensemble.role == config::Role::Observer,
             client: port(self.client_port(), plain),

@@ -1,0 +1,211 @@
+//! Finds the HTTP routes of the named servers: on their client ports with an administrator's login,
+//! and otherwise on their admin ports.
+
+use admin_types::routes::CLIENT_PORT_PREFIX;
+use client::Server;
+use futures_util::future::join_all;
+use net::{Ports, is_loopback};
+use ops::admin_port::{AdminClient, Error, Options, Url, is_client_port, parse_url};
+use ops::{Failure, FailureKind, said_once};
+
+use super::discovery::candidates;
+use super::{Target, parse_servers};
+use crate::client_port::{AskError, ClientPort};
+use crate::tls_probe::speaks_tls;
+
+const NEEDS_LOGIN: &str = "the client port needs an administrator's login for this. Pass --auth \
+    digest:USER:PASSWORD; `oxkeeper access init USER` on a server's host creates the first one";
+
+/// The ports that have the routes which a command needs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wanted {
+    EitherPort,
+    /// Also the client ports that fail now, if the login works on another.
+    AlsoSpares,
+    AdminPort,
+}
+
+/// Why a server's admin port cannot be used.
+#[derive(Debug, thiserror::Error)]
+enum AdminNotFound {
+    #[error("it {0}")]
+    Ask(#[from] AskError),
+    #[error("it does not tell its ports: it is Apache ZooKeeper or an older Oxkeeper")]
+    NotTold,
+    #[error("it uses TLS on neither port")]
+    NoTls,
+    #[error("it has that port at {port} without TLS, which exposes the password")]
+    ExposesPassword { port: u16 },
+    #[error("it has none open; see admin.enableServer and its log")]
+    NoneOpen,
+    #[error("it listens only on the server's own machine (admin.serverAddress)")]
+    OnLoopback,
+    #[error(transparent)]
+    InvalidUrl(Error),
+    #[error("it names {candidate}, where another server answers")]
+    OtherServer { candidate: Server },
+    #[error("{0}")]
+    NoAnswer(Error),
+}
+
+/// Why neither port of a server serves the routes to this caller.
+struct NoRoutes {
+    /// `None` if the client port has no routes.
+    client_port: Option<Failure>,
+    admin_port: AdminNotFound,
+}
+
+impl NoRoutes {
+    /// Whether the server is down, or has the routes and may only be starting.
+    fn may_pass(&self) -> bool {
+        self.client_port.is_some() || matches!(self.admin_port, AdminNotFound::Ask(_))
+    }
+}
+
+impl Target {
+    /// The client for those of the named servers that answer.
+    pub(super) async fn learn_admin(&self, wanted: Wanted) -> Result<AdminClient, Failure> {
+        let port = self.client_port_at(self.name(), self.has_tls_files())?;
+        let options = Options { client_port_tls: port.tls.clone(), ..self.logged_in() };
+        let servers = parse_servers(self.name())?;
+        let answers =
+            join_all(servers.iter().map(|server| self.routes_of(&port, server, &options, wanted)));
+        let mut found: Vec<(Url, Ports)> = Vec::new();
+        let mut problems = Vec::new();
+        for (server, answer) in servers.iter().zip(answers.await) {
+            match answer {
+                Ok(routes) => found.push(routes),
+                Err(problem) => problems.push((server, problem)),
+            }
+        }
+        if found.is_empty() {
+            return Err(explain(&problems));
+        }
+        let is_foreign = |ports: &Ports| {
+            found.iter().any(|(_, other)| other.is_of_same_ensemble(ports) == Some(false))
+        };
+        if found.iter().any(|(_, ports)| is_foreign(ports)) {
+            let servers = self.name();
+            let text = format!("{servers} are of different ensembles; name those of one");
+            return Err(Failure::invalid(text));
+        }
+        let mut urls = Vec::from_iter(found.into_iter().map(|(url, _)| url));
+        if wanted == Wanted::AlsoSpares && urls.iter().any(is_client_port) {
+            for (server, _) in problems.iter().filter(|(_, problem)| problem.may_pass()) {
+                urls.push(client_port_url(server, &options)?);
+            }
+        }
+        Ok(options.open(urls)?)
+    }
+
+    /// How to ask `server` for its ports. The TLS files may be meant for the admin port alone.
+    pub(super) async fn port_to_ask(&self, port: &ClientPort, server: &Server) -> ClientPort {
+        let is_plain = port.tls.is_some()
+            && self.settings.tls.is_none()
+            && speaks_tls(server).await == Some(false);
+        if is_plain { ClientPort { tls: None, ..port.clone() } } else { port.clone() }
+    }
+
+    async fn routes_of(
+        &self,
+        port: &ClientPort,
+        server: &Server,
+        options: &Options,
+        wanted: Wanted,
+    ) -> Result<(Url, Ports), NoRoutes> {
+        let asked = self.port_to_ask(port, server).await;
+        let ports = async { asked.ask_ports(server).await?.ok_or(AdminNotFound::NotTold) };
+        let ports = ports.await.map_err(|admin_port| NoRoutes { client_port: None, admin_port })?;
+        let lacks_tls = port.tls.is_some() && asked.tls.is_none();
+        // A password that the user or the server wants encrypted does not go to a plain port.
+        let is_exposed =
+            lacks_tls || asked.tls.is_none() && ports.https.is_some() && ports.http.is_none();
+        let mut client_port = None;
+        if wanted != Wanted::AdminPort && ports.has_routes && !is_exposed {
+            match on_client_port(server, options).await {
+                Ok(url) => return Ok((url, ports)),
+                Err(failure) => client_port = Some(failure),
+            }
+        }
+        match self.admin_port_of(port, server, &ports, lacks_tls).await {
+            Ok(url) => Ok((url, ports)),
+            Err(admin_port) => Err(NoRoutes { client_port, admin_port }),
+        }
+    }
+
+    /// Behind a tunnel or a port mapping, the port that a server names may lead to another server.
+    /// So it is asked for its process id, without credentials.
+    async fn admin_port_of(
+        &self,
+        port: &ClientPort,
+        server: &Server,
+        ports: &Ports,
+        lacks_tls: bool,
+    ) -> Result<Url, AdminNotFound> {
+        let has_password = self.logins.iter().any(|login| login.starts_with("digest:"));
+        let (scheme, admin) = match (&ports.https, &ports.http) {
+            (Some(https), http) if port.tls.is_some() || self.has_tls_files() || http.is_none() => {
+                ("https", https)
+            }
+            (_, Some(_)) if lacks_tls => return Err(AdminNotFound::NoTls),
+            (_, Some(http)) if port.tls.is_some() && has_password && !is_loopback(&server.host) => {
+                return Err(AdminNotFound::ExposesPassword { port: http.number });
+            }
+            (_, Some(http)) => ("http", http),
+            _ => return Err(AdminNotFound::NoneOpen),
+        };
+        let is_hidden =
+            admin.host.as_deref().is_some_and(is_loopback) && !is_loopback(&server.host);
+        let mut problem = None;
+        for candidate in candidates(&server.host, admin) {
+            let url =
+                parse_url(&format!("{scheme}://{candidate}")).map_err(AdminNotFound::InvalidUrl)?;
+            match self.ports_at(&url).await {
+                Ok(Some(other)) if other.process == ports.process => return Ok(url),
+                Ok(_) => problem.get_or_insert(AdminNotFound::OtherServer { candidate }),
+                Err(_) if is_hidden => problem.get_or_insert(AdminNotFound::OnLoopback),
+                Err(error) => problem.get_or_insert(AdminNotFound::NoAnswer(error)),
+            };
+        }
+        Err(problem.expect("the known host is always a candidate"))
+    }
+}
+
+fn client_port_url(server: &Server, options: &Options) -> Result<Url, Error> {
+    let scheme = if options.client_port_tls.is_some() { "https" } else { "http" };
+    parse_url(&format!("{scheme}://{server}{CLIENT_PORT_PREFIX}"))
+}
+
+/// The URL of the routes on the client port, if that accepts the login.
+async fn on_client_port(server: &Server, options: &Options) -> Result<Url, Failure> {
+    let url = client_port_url(server, options)?;
+    let Err(error) = options.open(vec![url.clone()])?.servers(&url).await else { return Ok(url) };
+    let message = match &error {
+        Error::Refused { body, .. }
+            if options.auth.is_none() && body["code"] == "not_administrator" =>
+        {
+            NEEDS_LOGIN.to_owned()
+        }
+        error => error.cause(),
+    };
+    Err(Failure { message, ..error.into() })
+}
+
+fn explain(problems: &[(&Server, NoRoutes)]) -> Failure {
+    let text = said_once(problems.iter().map(|(server, NoRoutes { client_port, admin_port })| {
+        let text = match client_port {
+            Some(failure) => {
+                format!("{}. The admin port cannot be used instead: {admin_port}", failure.message)
+            }
+            None => admin_port.to_string(),
+        };
+        (server.to_string(), text.trim_end_matches('.').to_owned())
+    }));
+    match problems.iter().find_map(|(_, problem)| problem.client_port.clone()) {
+        Some(refusal) => Failure { message: text, ..refusal },
+        None => Failure::new(format!(
+            "cannot find the admin port of {text}. Check --servers, or name that port with --admin"
+        ))
+        .with_kind(FailureKind::Unreachable),
+    }
+}

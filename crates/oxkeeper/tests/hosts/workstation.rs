@@ -1,0 +1,164 @@
+//! Three hosts with the guide's `zoo.cfg`, and a workstation that can reach one client port.
+
+use testkit::poll::eventually;
+
+use super::host::{Host, Server};
+use super::target::COMMANDS;
+
+/// The workstation has no route to `zk2` and `zk3`.
+const NETWORK: &str = "mount -t tmpfs none /run
+    ip link add lan type bridge; ip link set lan up
+    ip address add 10.0.0.4/32 dev lan; ip route add 10.0.0.1 dev lan
+    for n in 1 2 3; do
+        ip netns add zk$n; ip link add to$n type veth peer name eth0 netns zk$n
+        ip link set to$n master lan up; ip -n zk$n address add 10.0.0.$n/24 dev eth0
+        ip -n zk$n link set eth0 up; ip -n zk$n link set lo up
+        echo 10.0.0.$n zk$n >> hosts
+    done";
+
+struct Site {
+    servers: Vec<Server>,
+    host: Host,
+    /// The options of every command.
+    tls: &'static str,
+}
+
+impl Site {
+    /// In `settings`, `@` stands for the name of each host.
+    fn start(settings: &str, tls: &'static str) -> Option<Self> {
+        let host = Host::new()?;
+        host.run(NETWORK);
+        host.run("./oxkeeper tls init --hosts zk1,zk2,zk3 certs");
+        let mut site = Site { servers: Vec::new(), host, tls };
+        for id in 1..=3 {
+            let config = format!(
+                "tickTime=2000 initLimit=10 syncLimit=5 dataDir=data{id} clientPort=2181 \
+                 server.1=zk1:2888:3888 server.2=zk2:2888:3888 server.3=zk3:2888:3888 {settings}"
+            );
+            let config = config.replace('@', &format!("zk{id}")).replace(' ', "\n");
+            site.host.write(&format!("zoo{id}.cfg"), &config);
+            site.host.write(&format!("data{id}/myid"), &id.to_string());
+            site.servers.push(site.launch(id));
+        }
+        site.wait_until_all_serve();
+        site.run("printf pw | on 2 access init boss --password-stdin");
+        eventually(|| site.try_run("ox member list").is_ok());
+        Some(site)
+    }
+
+    fn launch(&self, id: u8) -> Server {
+        self.host.spawn(&format!("exec ip netns exec zk{id} ./oxkeeper server zoo{id}.cfg"))
+    }
+
+    fn wait_until_all_serve(&self) {
+        eventually(|| self.try_run("for n in 1 2 3; do on $n 4lw srvr | grep Mode; done").is_ok());
+    }
+
+    /// In the script, `ox` runs on the workstation, and `on N` without a login on a server's host.
+    fn try_run(&self, script: &str) -> Result<String, String> {
+        let tls = self.tls;
+        self.host.try_run(&format!(
+            r#"set -o pipefail; export XDG_CONFIG_HOME=$PWD/config XDG_STATE_HOME=$PWD/state
+            ox() {{ ./oxkeeper --servers zk1:2181 --auth digest:boss:pw {tls} "$@"; }}
+            on() {{ ip netns exec zk$1 ./oxkeeper {tls} "${{@:2}}"; }}
+            {script}"#
+        ))
+    }
+
+    #[track_caller]
+    fn run(&self, script: &str) -> String {
+        self.try_run(script).unwrap_or_else(|output| panic!("{script}: {output}"))
+    }
+
+    #[track_caller]
+    fn shows(&self, script: &str, parts: &[&str]) {
+        let output = self.run(script);
+        assert!(parts.iter().all(|part| output.contains(part)), "{script}: {output}");
+    }
+
+    fn check_every_command(&self) {
+        // The doctor examines the members' ports themselves.
+        let commands = COMMANDS.replace("ox doctor", "on 1 doctor --servers zk1:2181");
+        self.run(&format!("ROUND=r\n{}", commands.replace("[34]181", "2181")));
+        self.shows("ox status", &["3 of 3 voters"]);
+        self.shows("ox events --type start", &["server 1 ", "server 2 ", "server 3 "]);
+        let slow = self.run("ox top --slow --once --threshold 7ms");
+        assert_eq!(slow.matches("keeps requests from 7 ms").count(), 3, "{slow}");
+        self.run("ox access enable --dry-run; ox access status");
+
+        let watch = format!("exec ip netns exec zk3 ./oxkeeper {} watch /r", self.tls);
+        let _client = self.host.spawn(&watch);
+        eventually(|| self.run("ox session list").contains("server=3 address="));
+        self.run("ox session close $(ox session list | grep server=3 | cut -d' ' -f1)");
+        self.run("ox member transfer-leader");
+    }
+}
+
+#[test]
+fn one_address_and_one_login_show_all_three_servers() {
+    let Some(site) = Site::start("", "") else { return };
+    site.check_every_command();
+    // On a server's own machine no login is needed, in the console neither.
+    let console = "ip netns exec zk1 curl -sf --noproxy '*' localhost:8080/api/clients";
+    for script in ["ox top --once --json", "on 1 top --once --json", console] {
+        let output = site.run(script);
+        assert_eq!(output.matches(r#""mode":"#).count(), 3, "{script}: {output}");
+    }
+    let refused = site.try_run("./oxkeeper backup --servers zk1:2181 --to other").unwrap_err();
+    assert!(refused.contains("access init") && refused.contains("serverAddress"), "{refused}");
+    let refused = site.try_run("on 1 events --servers zk2:2181,zk3:2181").unwrap_err();
+    assert_eq!(refused.matches("only an administrator").count(), 1, "{refused}");
+}
+
+#[test]
+fn with_tls_and_without_an_admin_port() {
+    let settings = "oxkeeper.tls.dir=certs/@ admin.enableServer=false";
+    let Some(site) = Site::start(settings, "--tls-dir certs/client") else { return };
+    site.check_every_command();
+}
+
+#[test]
+fn a_missing_member_is_named_also_without_a_quorum() {
+    let Some(mut site) = Site::start("", "") else { return };
+    site.servers.pop();
+    site.shows("ox events --until 2001-01-01T00:00:00Z", &["on 2 of 3 servers", "server 3 at zk3"]);
+    eventually(|| site.try_run("ox session list").is_ok());
+    site.shows("ox session list", &["server 3: its election port"]);
+    site.servers.pop();
+    eventually(|| site.try_run("ox status").is_err());
+    site.shows("ox events", &["server 1 INFO", "server 2 at zk2", "server 3 at zk3"]);
+}
+
+#[test]
+fn a_member_with_a_new_disk_gives_the_history_of_the_others() {
+    let Some(mut site) = Site::start("snapCount=100", "") else { return };
+    site.run("ox create -p /app/key first; ox rm -r /app; ox create /busy");
+    site.run("seq 700 | sed 's|^|set /busy |' | ox cli");
+    site.servers[0].stop();
+    site.run("rm -r data1/version-2");
+    site.servers[0] = site.launch(1);
+    site.wait_until_all_serve();
+    assert!(site.try_run("ox history /app/key --from data1").is_err());
+    site.shows("ox history /app/key", &["+first"]);
+    site.shows("ox changes /app --since 1h", &["delete /app/key"]);
+    site.shows("ox undelete --yes /app; ox get /app/key", &["first"]);
+}
+
+#[test]
+fn two_addresses_must_be_of_one_ensemble() {
+    let Some(site) = Site::start("admin.serverAddress=0.0.0.0", "") else { return };
+    site.run("OXKEEPER_SERVERS=zk2:2181 on 1 create /a --admin zk3:8080");
+    site.host.configure("");
+    let mut other = site.host.start("", "");
+    other.wait_until(|_| site.host.serves("127.0.0.1"));
+    for command in ["backup --to backup", "undelete --yes /a", "session list", "history /a"] {
+        for script in [
+            format!("ox {command} --admin localhost:8080"),
+            format!("OXKEEPER_SERVERS=localhost OXKEEPER_ADMIN=zk1 ./oxkeeper {command}"),
+            format!("./oxkeeper {command} --servers localhost,zk1"),
+        ] {
+            let refused = site.try_run(&script).unwrap_err();
+            assert!(refused.contains("different ensembles"), "{script}: {refused}");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! Passes the connections that carry HTTP to the admin server: a command's on a client port, and
+//! another member's on the election port.
+
+use std::net::{SocketAddr, TcpStream};
+use std::sync::Arc;
+
+use admin_types::routes::CLIENT_PORT_PREFIX;
+use peer::ConnId;
+use proto::Id;
+use serde::{Deserialize, Serialize};
+use tls::rustls::Connection;
+
+use super::in_process::HttpCaller;
+use crate::access::Origin;
+use crate::clients::context::Clients;
+use crate::clients::io::thread::IoThread;
+use crate::clients::tls::session::Session;
+
+/// Where an HTTP request has entered this server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Entrance {
+    /// The admin port, or a port for metrics.
+    HttpPort,
+    ClientPort,
+    /// Another member has authenticated the caller.
+    Member,
+}
+
+/// A connection for the admin server.
+#[derive(Debug)]
+pub struct Handover {
+    pub entrance: Entrance,
+    /// With the identities that are proved so far.
+    pub caller: HttpCaller,
+    pub socket: TcpStream,
+    /// `None` for plaintext.
+    pub tls: Option<Box<Connection>>,
+    /// The beginning of the first request, which was already read.
+    pub received: Vec<u8>,
+}
+
+/// Takes a connection without waiting.
+pub type HandoverSink = Box<dyn Fn(Handover) + Send + Sync>;
+
+/// Whether the first bytes on a client port are a request for the admin server; `None` if they are
+/// too few to tell. Any other HTTP request is a malformed frame, as in Java.
+pub(in crate::clients) fn is_admin_request(received: &[u8]) -> Option<bool> {
+    for method in ["GET ", "PUT ", "POST "] {
+        let expected = method.bytes().chain(CLIENT_PORT_PREFIX.bytes());
+        if expected.zip(received).all(|(expected, byte)| expected == *byte) {
+            return (received.len() >= method.len() + CLIENT_PORT_PREFIX.len()).then_some(true);
+        }
+    }
+    Some(false)
+}
+
+impl Clients {
+    /// Without an admin server, the connection is closed.
+    pub(crate) fn hand_over(&self, handover: Handover) {
+        if let Some(sink) = self.admin_server.get() {
+            sink(handover);
+        }
+    }
+}
+
+impl IoThread<'_> {
+    pub(in crate::clients) fn hand_over(&mut self, id: ConnId, received: Vec<u8>) {
+        // The release would end the TLS session.
+        let tls = self.conns.get_mut(&id).and_then(|conn| conn.tls.take());
+        let Some(mut conn) = self.release(id) else { return };
+        if self.poll.registry().deregister(&mut conn.socket).is_err() {
+            return;
+        }
+        let tls = match tls.map(|tls| tls.session) {
+            Some(Session::Tls(session)) => Some(Box::new(Connection::Server(*session))),
+            Some(Session::Unknown(_)) | None => None,
+        };
+        let ids = conn.identities.ids().clone();
+        // Only a login counts here, also on the server's own machine.
+        let caller = HttpCaller { address: conn.address, origin: Origin::Remote, ids };
+        let socket = conn.socket.into();
+        let entrance = Entrance::ClientPort;
+        self.clients.hand_over(Handover { entrance, caller, socket, tls, received });
+    }
+}
+
+/// An [`HttpCaller`] as it travels between members, in JSON.
+#[derive(Serialize, Deserialize)]
+struct ForwardedCaller {
+    address: SocketAddr,
+    origin: Origin,
+    /// Each scheme with its id.
+    ids: Vec<(String, String)>,
+}
+
+impl HttpCaller {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let ids = self.ids.iter().map(|id| (id.scheme().into(), id.text().into())).collect();
+        let caller = ForwardedCaller { address: self.address, origin: self.origin, ids };
+        serde_json::to_vec(&caller).expect("strings are valid JSON")
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> serde_json::Result<Self> {
+        let ForwardedCaller { address, origin, ids } = serde_json::from_slice(bytes)?;
+        let ids = Arc::from_iter(ids.iter().map(|(scheme, id)| Id::new(scheme, id)));
+        Ok(HttpCaller { address, origin, ids })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_request_below_the_prefix_is_for_the_admin_server() {
+        assert_eq!(is_admin_request(b"POST /oxkeeper/sessions/close"), Some(true));
+        assert_eq!(is_admin_request(b"GET /oxk"), None);
+        for other in [&b"GET / HTTP/1.1"[..], b"\0\0\0\x2d", b"srvr"] {
+            assert_eq!(is_admin_request(other), Some(false));
+        }
+    }
+}
