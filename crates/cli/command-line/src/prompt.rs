@@ -16,6 +16,16 @@ pub fn ask(question: &str) -> Option<String> {
     Some(answer.trim().to_ascii_lowercase())
 }
 
+/// Asks at the terminal for a password, which is not shown; `None` without a terminal.
+pub fn password(question: &str) -> Result<Option<String>, Failure> {
+    if !io::stdin().is_terminal() {
+        return Ok(None);
+    }
+    rpassword::prompt_password(format!("{} ", escape_controls(question)))
+        .map(Some)
+        .map_err(|why| Failure::new(format!("cannot read the password from the terminal: {why}")))
+}
+
 /// Whether the user says yes; `None` without a terminal.
 pub fn agrees(question: &str) -> Option<bool> {
     ask(question).map(|answer| matches!(&*answer, "y" | "yes"))
