@@ -26,6 +26,8 @@ pub const ANONYMOUS: &str = "-";
 /// The scheme of the identities that a server gives to the connections of a user: `NAME`, or
 /// `NAME:SALT` after a login with the password that has this salt.
 pub const USER_SCHEME: &str = "user";
+/// The role whose users have their capabilities also while access control is not enabled.
+pub const ADMIN_ROLE: &str = "oxkeeper.admin";
 
 /// Whether `path` is [`NODE`] or lies below it.
 #[inline]

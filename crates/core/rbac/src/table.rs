@@ -8,7 +8,7 @@ use ipnet::IpNet;
 use proto::{Id, Zxid, path, perms};
 use smallvec::SmallVec;
 
-use crate::{Alias, Capability, Document, Mode, Password, Role, USER_SCHEME};
+use crate::{ADMIN_ROLE, Alias, Capability, Document, Mode, Password, Role, USER_SCHEME};
 
 type Index<T> = HashMap<Box<str>, T, FixedState>;
 
@@ -59,6 +59,7 @@ struct Member {
     name: Box<str>,
     roles: Vec<usize>,
     capability_bits: u8,
+    has_admin_role: bool,
     /// Those that have not expired.
     passwords: Vec<Password>,
 }
@@ -81,6 +82,7 @@ impl Table {
                 name: (**name).into(),
                 roles: roles.collect(),
                 capability_bits: document.capability_bits(user),
+                has_admin_role: user.roles.contains(ADMIN_ROLE),
                 passwords: passwords.cloned().collect(),
             };
             table.add(member, &user.aliases);
@@ -134,6 +136,15 @@ impl Table {
         present.or_else(|| self.document.removed.contains(user).then_some(&[]))
     }
 
+    /// Whether the passwords and capabilities of this user count: those of all users while access
+    /// control is enabled, and otherwise those of the users with [`ADMIN_ROLE`].
+    pub fn is_in_force(&self, user: &str) -> bool {
+        if self.mode() == Mode::Enabled {
+            return self.passwords(user).is_some();
+        }
+        self.by_name.get(user).is_some_and(|number| self.users[*number].has_admin_role)
+    }
+
     /// The user, if `id` stands for one of its present passwords.
     pub fn password_user(&self, id: &Id) -> Option<&str> {
         let number = self.by_password.get(id.text()).filter(|_| id.scheme() == USER_SCHEME)?;
@@ -149,6 +160,14 @@ impl Table {
     pub fn has_capability(&self, ids: &[Id], capability: Capability) -> bool {
         let wanted = capability.bits();
         self.members(ids).iter().any(|member| member.capability_bits & wanted == wanted)
+    }
+
+    /// Whether a user who [is in force](Table::is_in_force) gives `ids` the capability.
+    pub fn gives_capability(&self, ids: &[Id], capability: Capability) -> bool {
+        let wanted = capability.bits();
+        self.members(ids).iter().any(|member| {
+            member.capability_bits & wanted == wanted && self.is_in_force(&member.name)
+        })
     }
 
     /// What the roles of those users grant at `path`; `None` if no role has a grant at or above it.

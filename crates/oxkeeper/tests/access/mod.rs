@@ -6,6 +6,7 @@ mod admin_port;
 mod client_port;
 mod command;
 mod forwarded;
+mod first_administrator;
 mod logging;
 mod members;
 mod site;

@@ -6,14 +6,15 @@ use command_line::{Failure, Outcome, Output, Target, TargetArgs, duration, znode
 use ops::access::Change;
 use ops::access::report::{self, Explanation};
 use ops::access::store::{self, Stored};
-use rbac::Mode;
+use rbac::{ADMIN_ROLE, Mode};
 use serde_json::json;
 
 use super::refusals::Refusals;
-use super::{change, or_none, print, read, with_client};
+use super::{change, init, or_none, print, read, with_client};
 
 const EXAMPLES: &str = "\
 Examples:
+  oxkeeper access init admin                    on a server's machine: the first administrator
   oxkeeper access enable --dry-run --for 1m     refuse nothing, and report who would be refused
   oxkeeper access enable --yes
   oxkeeper access status                        the mode, and what the servers have refused
@@ -33,6 +34,15 @@ pub struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
+    /// Create an administrator who can log in from any machine; it enables no access control
+    #[command(after_help = EXAMPLES)]
+    Init {
+        /// A user name that no application logs in with
+        name: String,
+        /// Read the password from standard input [default: ask in the terminal]
+        #[arg(long)]
+        password_stdin: bool,
+    },
     /// Enforce users and roles
     #[command(after_help = EXAMPLES)]
     Enable {
@@ -73,6 +83,9 @@ impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
         let (wanted, yes) = match &self.action {
+            Action::Init { name, password_stdin } => {
+                return init::run(&target, name, *password_stdin, output).await;
+            }
             Action::Status => return status(&target, &read(&target, output).await?, output).await,
             Action::Explain { user, path } => {
                 return explain(&target, user.as_deref(), &target.full_path(path)?, output).await;
@@ -106,6 +119,11 @@ async fn status(target: &Target, stored: &Stored, output: Output) -> Outcome {
         format!("Granted paths: {}", or_none(&summary.protected_paths)),
         format!("Administrators while enabled: {}", or_none(&administrators)),
     ];
+    let users = stored.document.users.iter().filter(|(_, user)| user.roles.contains(ADMIN_ROLE));
+    let names = Vec::from_iter(users.map(|(name, _)| name));
+    if !names.is_empty() && stored.status.accepts_admin_role {
+        lines.push(format!("Administrators in any mode: {}", or_none(&names)));
+    }
     let refusals = match stored.document.mode {
         Mode::Disabled => Refusals::default(),
         mode => {

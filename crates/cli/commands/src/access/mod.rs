@@ -1,6 +1,8 @@
 //! `oxkeeper access`, `user` and `role`
 
 mod control;
+mod init;
+mod password;
 mod refusals;
 mod role;
 mod user;

@@ -1,16 +1,12 @@
 //! `oxkeeper user`
 
-use std::io::{IsTerminal, Read, stdin};
 use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, TargetArgs, duration_with_unit, time_text};
 use ops::access::view::{PasswordView, UserView};
 use ops::access::{Change, UserItems};
 
-use super::{change, note_if_unenforced, or_none, print, print_all, print_removed, read};
-
-/// Enough to tell that a password is too long.
-const INPUT_MAX_BYTES: u64 = 4096;
+use super::{change, note_if_unenforced, or_none, password, print, print_all, print_removed, read};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -42,11 +38,11 @@ enum Action {
     #[command(after_help = EXAMPLES)]
     Add {
         name: String,
-        /// Read a password from standard input
+        /// Read a password from standard input [default: ask, unless there is another login]
         #[arg(long)]
         password_stdin: bool,
         /// How long the password lasts, such as 90d
-        #[arg(long, value_name = "DURATION", value_parser = duration_with_unit, requires = "password_stdin")]
+        #[arg(long, value_name = "DURATION", value_parser = duration_with_unit)]
         expires: Option<Duration>,
         #[command(flatten)]
         items: Items,
@@ -55,8 +51,8 @@ enum Action {
     #[command(after_help = EXAMPLES, alias = "passwd")]
     Password {
         name: String,
-        /// Read it from standard input
-        #[arg(long, required = true)]
+        /// Read it from standard input [default: ask in the terminal]
+        #[arg(long)]
         password_stdin: bool,
         /// How long it lasts, such as 90d
         #[arg(long, value_name = "DURATION", value_parser = duration_with_unit)]
@@ -96,6 +92,17 @@ enum Action {
     Remove { name: String },
 }
 
+impl Action {
+    fn items(&self) -> Option<&Items> {
+        match self {
+            Action::Add { items, .. }
+            | Action::Grant { items, .. }
+            | Action::Revoke { items, .. } => Some(items),
+            _ => None,
+        }
+    }
+}
+
 #[derive(Debug, clap::Args)]
 struct Items {
     /// A role; several are separated by commas
@@ -122,6 +129,10 @@ impl Items {
         }
     }
 
+    fn has_login(&self) -> bool {
+        !self.sasl.is_empty() || !self.certificate.is_empty() || !self.address.is_empty()
+    }
+
     fn required(&self) -> Result<UserItems, Failure> {
         let missing = || Failure::invalid("name a --role, --sasl, --certificate or --address");
         Some(self.to_change()).filter(|items| *items != UserItems::default()).ok_or_else(missing)
@@ -146,13 +157,15 @@ impl Args {
                 return print_removed("user", name, output).map(|()| 0);
             }
             Action::Add { name, password_stdin, expires, items } => {
-                let password = password_stdin.then(read_password).transpose()?;
+                let has_password = *password_stdin || expires.is_some() || !items.has_login();
+                let password =
+                    has_password.then(|| password::read(name, *password_stdin)).transpose()?;
                 let expires_in_ms = ms(expires);
                 let items = items.to_change();
                 (name, Change::AddUser { name: name.clone(), password, expires_in_ms, items })
             }
-            Action::Password { name, expires, keep_old, .. } => {
-                let password = read_password()?;
+            Action::Password { name, password_stdin, expires, keep_old } => {
+                let password = password::read(name, *password_stdin)?;
                 let expires_in_ms = ms(expires);
                 let keep_old_ms = ms(keep_old);
                 (
@@ -178,22 +191,15 @@ impl Args {
             }
         };
         let stored = change(&target, wanted, self.yes, output).await?;
-        note_if_unenforced(&stored, output);
-        show(&stored.user(name)?, output)
+        let user = stored.user(name)?;
+        // Granting and revoking this role, and the logins of its users, take effect at once.
+        let mut roles =
+            user.roles.iter().chain(self.action.items().into_iter().flat_map(|items| &items.role));
+        if !roles.any(|role| role == rbac::ADMIN_ROLE) {
+            note_if_unenforced(&stored, output);
+        }
+        show(&user, output)
     }
-}
-
-/// Without the line end and byte order mark that editors add.
-fn read_password() -> Result<String, Failure> {
-    if stdin().is_terminal() {
-        let text = "a terminal would show the password; pipe it in, as with: read -rs P; printf %s \
-                    \"$P\" | oxkeeper user ...";
-        return Err(Failure::invalid(text));
-    }
-    let mut text = String::new();
-    let read = stdin().take(INPUT_MAX_BYTES).read_to_string(&mut text);
-    read.map_err(|why| Failure::invalid(format!("cannot read the password as UTF-8: {why}")))?;
-    Ok(text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']).to_owned())
 }
 
 fn logins(user: &UserView) -> Vec<String> {

@@ -122,15 +122,16 @@ impl Rules {
             || self.entries_allow(acl, Caller { ids, wanted, public: wanted, table: None })
     }
 
-    /// Whether the caller has logged in under a user's name, but not with a present password.
+    /// Whether the caller has logged in under the name of a user who is in force, but not with a
+    /// present password.
     pub fn has_outdated_login(&self, ids: &[Id]) -> bool {
-        if !self.access.is_enabled() || is_super(ids) {
+        if is_super(ids) {
             return false;
         }
         let table = self.access.read();
         let is_current = |user| ids.iter().any(|id| table.password_user(id) == Some(user));
         let mut names = ids.iter().filter(|id| id.scheme() == "digest").map(digest_user);
-        names.any(|name| table.passwords(name).is_some() && !is_current(name))
+        names.any(|name| table.is_in_force(name) && !is_current(name))
     }
 
     /// Records that users and roles refuse this caller, or would if they were enabled.

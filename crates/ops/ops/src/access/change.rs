@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use admin_types::Tenant;
-use rbac::{Alias, Capability, Document, Login, Mode, Password, Role, SessionKey, User};
+use rbac::{
+    ADMIN_ROLE, Alias, Capability, Document, Login, Mode, Password, Role, SessionKey, User,
+};
 use serde::Deserialize;
 
 use crate::subtree;
@@ -22,6 +24,12 @@ pub enum Change {
         expires_in_ms: Option<u64>,
         #[serde(default)]
         items: UserItems,
+    },
+    /// Adds a user with [`ADMIN_ROLE`], and gives that role all capabilities.
+    #[serde(skip)]
+    AddAdministrator {
+        name: String,
+        password: String,
     },
     SetPassword {
         name: String,
@@ -94,6 +102,7 @@ impl Edit {
                 return Err(Failure::invalid(text));
             }
             Change::AddUser { name, password: Some(password), .. }
+            | Change::AddAdministrator { name, password }
             | Change::SetPassword { name, password, .. } => Some(hash(name, password)?),
             _ => None,
         };
@@ -126,6 +135,14 @@ impl Edit {
             Change::AddUser { name, expires_in_ms, items, .. } => {
                 let passwords = password(*expires_in_ms).into_iter().collect();
                 add_user(document, name, User { passwords, ..User::default() }, items)?;
+            }
+            Change::AddAdministrator { name, .. } => {
+                let role = document.roles.entry(ADMIN_ROLE.to_owned()).or_default();
+                role.capabilities.extend(Capability::GRANTABLE);
+                let passwords = password(None).into_iter().collect();
+                let items =
+                    UserItems { roles: vec![ADMIN_ROLE.to_owned()], ..UserItems::default() };
+                add_user(document, name, User { passwords, ..User::default() }, &items)?;
             }
             Change::SetPassword { name, expires_in_ms, keep_old_ms, .. } => {
                 let passwords = &mut find(&mut document.users, "user", name)?.passwords;

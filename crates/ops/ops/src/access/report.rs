@@ -16,6 +16,9 @@ pub struct Status {
     /// The server's wall clock.
     pub time_ms: i64,
     pub has_super_user: bool,
+    /// The password of a user with [`rbac::ADMIN_ROLE`] makes a caller an administrator there.
+    #[serde(default)]
+    pub accepts_admin_role: bool,
     /// Whoever reaches the quorum ports can join as a server.
     pub is_quorum_open: bool,
     pub refusals: Vec<Refusal>,

@@ -111,8 +111,7 @@ fn lock_out() -> Failure {
     let text = "nobody could disable access control again, so nothing was changed. That takes a super \
                 user in the leader's configuration, or a user with all capabilities who has a \
                 password that does not expire, or whose principal, certificate or address the \
-                caller has: oxkeeper role grant admin --capability all, then oxkeeper user add \
-                admin --role admin --password-stdin";
+                caller has: oxkeeper access init NAME creates one";
     Failure::new(text).with_kind(FailureKind::LockOut)
 }
 
@@ -122,7 +121,8 @@ pub(crate) fn explain(error: Error) -> Failure {
         ErrorCode::NoAuth => (
             "only an administrator may see or change users and roles; pass --auth for the super user \
              or for a user with all capabilities. Without either, run it on the server's machine as \
-             root or as the server's user. The server's log has the exact reason"
+             root or as the server's user; there, oxkeeper access init NAME creates an administrator \
+             for other machines. The server's log has the exact reason"
                 .to_owned(),
             FailureKind::NoPermission,
         ),

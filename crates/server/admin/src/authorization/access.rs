@@ -102,7 +102,7 @@ impl Access {
         let Some(login) = login.and_then(Login::new) else { return Ok(None) };
         let server = self.server.clone();
         let began = Instant::now();
-        let access = &server.rules().access;
+        let is_in_force = || server.rules().access.table().is_in_force(login.user());
         loop {
             match server.check_password(self.principal(), &login) {
                 Verdict::NoUser => return Ok(None),
@@ -110,11 +110,11 @@ impl Access {
                 Verdict::Pending => tokio::time::sleep(PASSWORD_POLL).await,
                 Verdict::Right(id) => {
                     self.add_ids(&[id]);
-                    return Ok(access.is_enabled().then_some(true));
+                    return Ok(is_in_force().then_some(true));
                 }
                 Verdict::Wrong => {
                     server.rules().record_refusal(&self.ids, "login", None);
-                    return Ok(access.is_enabled().then_some(false));
+                    return Ok(is_in_force().then_some(false));
                 }
             }
         }

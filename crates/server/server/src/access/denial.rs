@@ -5,6 +5,8 @@ use thiserror::Error;
 
 const SUPER_USER: &str = "authenticate as the super user \
                           (DigestAuthenticationProvider.superDigest or ZOO_SUPER_PASSWORD)";
+const ADMINISTRATOR: &str =
+    "log in as an administrator (`oxkeeper access init NAME` on a server's machine creates one)";
 
 /// A refusal. Its text says how to become an administrator.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -17,15 +19,15 @@ pub enum Denial {
     SuperUserOnly,
     #[error(
         "/ is open to all, so only a caller on the server's own machine is an administrator. Run \
-         it there without a proxy, or {SUPER_USER}"
+         it there without a proxy, {ADMINISTRATOR}, or {SUPER_USER}"
     )]
     NotLocal,
     #[error(
         "this account of the server's machine may not do that. On Linux, run it as root or as \
-         the server's user; or {SUPER_USER}"
+         the server's user; or {ADMINISTRATOR}, or {SUPER_USER}"
     )]
     OtherAccount,
-    #[error("this needs an administrator: {SUPER_USER}")]
+    #[error("this needs an administrator: {ADMINISTRATOR}, or {SUPER_USER}")]
     NotNamed,
     #[error(
         "the ACL of / names you, but any client may have set it; {SUPER_USER}. If only \

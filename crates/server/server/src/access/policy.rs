@@ -99,6 +99,7 @@ impl Policy {
         let has_wrong_password = || {
             let digest = caller.ids.iter().rfind(|id| id.scheme() == "digest");
             digest.and_then(|id| self.is_right_password(id.text(), root)) == Some(false)
+                || self.rules.has_outdated_login(caller.ids)
         };
         let grant = match self.administrator(caller, capability, interface, root) {
             outcome if self.rules.access.is_enabled() => outcome,
@@ -130,13 +131,16 @@ impl Policy {
             return Ok(Grant::SuperUser);
         }
         self.authenticate(caller)?;
+        let has_role = caller.is_given(capability, &self.rules.access.table());
         // Nothing else counts: anybody may have named itself in the ACL of an open root.
         if self.rules.access.is_enabled() {
-            let has_role = caller.has_role_with(capability, &self.rules.access.table());
             return has_role.then_some(Grant::Role).ok_or(Denial::NoRole(capability));
         }
         if self.is_super_user_only {
             return Err(Denial::SuperUserOnly);
+        }
+        if has_role {
+            return Ok(Grant::Role);
         }
         let root = self.root_acl(root.ok_or(Denial::Loading)?);
         let is_named = caller.own_ids().any(|id| root.names(&self.rules, id));

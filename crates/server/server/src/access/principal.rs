@@ -29,6 +29,11 @@ impl Principal<'_> {
         self.own_ids().any(|id| table.has_capability(std::slice::from_ref(id), capability))
     }
 
+    /// Whether a role gives the caller the capability in the present mode of access control.
+    pub(crate) fn is_given(&self, capability: Capability, table: &Table) -> bool {
+        self.own_ids().any(|id| table.gives_capability(std::slice::from_ref(id), capability))
+    }
+
     pub fn source(&self) -> Source {
         Source { is_proxied: self.origin == Origin::Proxy, ..self.address.into() }
     }

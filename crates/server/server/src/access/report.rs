@@ -43,6 +43,8 @@ pub(crate) fn status(rules: &Rules, config: &Config) -> Value {
         "time_ms": crate::clock::wall_ms(),
         "is_quorum_open": config.is_distributed() && !authenticates,
         "has_super_user": rules.has_super_user,
+        "accepts_admin_role": rules.digest.is_some()
+            && (rules.access.is_enabled() || !config.admin.super_user_only),
         "refusals": Vec::from_iter(rows),
         "unlisted_refusals": refusals.unlisted,
     })

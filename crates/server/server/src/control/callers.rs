@@ -20,7 +20,7 @@ impl ServerHandle {
     }
 
     /// Counts the caller's digest login, and returns how long its request must wait after wrong
-    /// passwords. `is_right` is the verdict for a stored user, if access control is enabled.
+    /// passwords. `is_right` is the verdict for a stored user who is in force.
     pub fn throttle_login(
         &self,
         caller: Principal<'_>,

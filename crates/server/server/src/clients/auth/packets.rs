@@ -88,7 +88,9 @@ impl RequestHandler<'_> {
             return Some(self.delay_until(conn, self.now_us + PASSWORD_POLL.as_micros() as i64));
         }
         let is_enforced = table.mode() == Mode::Enabled && verdict != Verdict::NoUser;
-        let is_right = is_enforced.then_some(verdict != Verdict::Wrong);
+        let is_in_force = verdict != Verdict::NoUser
+            && login.is_some_and(|login| table.is_in_force(login.user()));
+        let is_right = is_in_force.then_some(verdict != Verdict::Wrong);
         if let Some(taken) = self.throttle_password(conn, &digest, is_right, tree) {
             return Some(taken);
         }

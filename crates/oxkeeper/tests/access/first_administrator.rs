@@ -1,0 +1,51 @@
+//! `oxkeeper access init`
+
+use super::command::{assert_fails, oxkeeper, try_as_super};
+use super::site::{Login, Place, Setup, Site};
+
+const INIT: &str = "access init ops --password-stdin < pw";
+
+fn from_afar(line: &str) -> Result<String, String> {
+    oxkeeper(&format!("--servers {} {line}", Place::Remote.address(2181)))
+}
+
+#[test]
+fn one_command_admits_one_login_and_changes_nothing_else() {
+    let Some(site) = Site::start(Setup::Image, &[]) else { return };
+    assert_fails(from_afar(INIT), "only an administrator");
+    assert_fails(oxkeeper("access init ops"), "--password-stdin");
+    oxkeeper("role grant staged --path /app --permissions r --capability all").unwrap();
+    oxkeeper("user add alice --role staged --password-stdin < pw").unwrap();
+    oxkeeper(INIT).unwrap();
+    assert_fails(oxkeeper(INIT), "exists");
+
+    let status = from_afar("--auth digest:ops:pw access status").unwrap();
+    assert!(status.contains("disabled") && status.contains("any mode: ops"), "{status}");
+    let is_admitted = |login, place| site.ask("GET /backup/status", login, place).status == 200;
+    assert!(
+        is_admitted(Login::Named, Place::Remote) && is_admitted(Login::Anonymous, Place::Local)
+    );
+    for login in ["ops:wrong", "alice:pw"] {
+        assert_fails(
+            from_afar(&format!("--auth digest:{login} user list")),
+            "only an administrator",
+        );
+    }
+    site.expect_line(&["Admin access refused", "digest:ops", "the password is wrong"]);
+    let mut application = site.client(Login::Anonymous, Place::Remote);
+    application.auth("digest", b"ops:its-own").unwrap();
+    application.create("/app", b"", 0).unwrap();
+    application.create("/zookeeper/quota/app", b"", 0).unwrap();
+
+    oxkeeper("user revoke ops --role oxkeeper.admin").unwrap();
+    assert!(!is_admitted(Login::Named, Place::Remote));
+}
+
+#[test]
+fn super_user_only_keeps_its_meaning() {
+    let Some(_site) = Site::start(Setup::ImageWithPassword, &[]) else { return };
+    assert_fails(try_as_super(INIT), "superUserOnly");
+    try_as_super("role grant oxkeeper.admin --capability all").unwrap();
+    try_as_super("user add ops --role oxkeeper.admin --password-stdin < pw").unwrap();
+    assert_fails(from_afar("--auth digest:ops:pw user list"), "only an administrator");
+}
