@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader};
 
-use proto::{ErrorCode, OpCode, SessionId};
+use proto::{Acl, ErrorCode, Id, OpCode, SessionId};
 use testkit::client::request::Part;
 use testkit::client::{Client, Hello, request};
 use testkit::http;
@@ -393,4 +393,28 @@ fn a_user_benchmarks_its_subtree_below_a_protected_parent() {
     let bench = "--auth digest:alice:pw bench --workload load --keys 3 --root";
     oxkeeper(&format!("{bench} /t/a/bench")).unwrap();
     assert_fails(oxkeeper(&format!("{bench} /t/b")), "NOAUTH");
+}
+
+#[test]
+fn an_acl_names_a_user_without_the_hash_of_its_password() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    let mut alice = site.client(Login::Ordinary, Place::Local);
+    let other = |number| Acl { perms: 1, id: Id::new("digest", &format!("other{number}:x")) };
+    for (path, others) in [("/short", 0), ("/indexed", 20)] {
+        alice.create(path, b"", 0).unwrap();
+        set_acl(
+            &mut alice,
+            path,
+            &Vec::from_iter([own()].into_iter().chain((0..others).map(other))),
+        );
+        assert_eq!(
+            alice.get_acl(path).unwrap().0[0].id,
+            Id::new("digest", "alice:stored-password")
+        );
+    }
+    as_super(&["access disable --yes"]);
+    let mut impostor = log_in(&site, "alice:stored-password").unwrap();
+    for path in ["/short", "/indexed"] {
+        assert!(can_read(&mut alice, path) && !can_read(&mut impostor, path), "{path}");
+    }
 }

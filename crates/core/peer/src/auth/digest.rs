@@ -8,6 +8,14 @@ use sha1::{Digest, Sha1};
 use sha2::{Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256};
 use sha3::{Sha3_224, Sha3_256, Sha3_384, Sha3_512};
 
+/// Stands in an ACL where the hash of a stored user's password would. No hash is encoded like it.
+pub(super) const STORED_PASSWORD: &str = "stored-password";
+
+/// The digest id that names a stored user, whatever its password is.
+pub(super) fn stored_user_id(user: &str) -> String {
+    format!("{user}:{STORED_PASSWORD}")
+}
+
 fn hash(algorithm: DigestAlgorithm, bytes: &[u8]) -> Vec<u8> {
     match algorithm {
         DigestAlgorithm::Md5 => Md5::digest(bytes).to_vec(),

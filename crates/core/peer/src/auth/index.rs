@@ -6,6 +6,7 @@ use foldhash::fast::FixedState;
 use proto::{Acl, Id};
 
 use super::Rules;
+use super::digest::stored_user_id;
 use super::ip::Networks;
 use super::permissions::{Caller, digest_user, is_everybody};
 use super::sasl::SUPER_USER;
@@ -108,7 +109,11 @@ impl AclIndex {
                 .binary_search_by_key(&user, name)
                 .map_or(0, |at| self.digest_users[at].perms)
         };
-        let mut named = caller.plain_ids().map(granted).chain(caller.password_users().map(by_name));
+        let mut named = caller
+            .plain_ids()
+            .map(granted)
+            .chain(caller.password_users().map(by_name))
+            .chain(caller.stored_users().map(|name| user("digest", &stored_user_id(name))));
         self.anyone & caller.public != 0 || named.any(|perms| perms & caller.wanted != 0)
     }
 }

@@ -164,9 +164,10 @@ impl Rules {
             "auth" => {
                 let before = out.len();
                 for id in ids.iter().filter(|id| self.is_user(id.scheme())) {
+                    let id = self.id_to_store(id, ids);
                     let left = budget_bytes.checked_sub(id.scheme().len() + id.text().len());
                     *budget_bytes = left.ok_or(ErrorCode::MarshallingError)?;
-                    out.push(Acl { perms: entry.perms, id: id.clone() });
+                    out.push(Acl { perms: entry.perms, id });
                 }
                 if out.len() == before { Err(ErrorCode::InvalidAcl) } else { Ok(()) }
             }
@@ -180,6 +181,19 @@ impl Rules {
             }
             _ => Err(ErrorCode::InvalidAcl),
         }
+    }
+
+    /// What `auth` becomes for `id`, one of `ids`. A digest is a fast hash without salt, which must
+    /// not give away the password of a stored user.
+    fn id_to_store(&self, id: &Id, ids: &[Id]) -> Id {
+        let user = permissions::digest_user(id);
+        if id.scheme() == "digest"
+            && permissions::verified_users(ids).any(|verified| verified == user)
+            && self.access.read().is_in_force(user)
+        {
+            return Id::new("digest", &digest::stored_user_id(user));
+        }
+        id.clone()
     }
 
     fn has_scheme(&self, scheme: &str) -> bool {

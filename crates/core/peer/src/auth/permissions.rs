@@ -6,6 +6,7 @@ use proto::{Acl, AclList, ErrorCode, Id, Zxid, path, perms};
 use rbac::{Mode, Table};
 
 use super::access_control::Refusal;
+use super::digest::STORED_PASSWORD;
 use super::index::AclIndex;
 use super::{Rules, ip, is_super};
 
@@ -47,6 +48,12 @@ impl Caller<'_> {
         self.table
             .into_iter()
             .flat_map(|table| self.ids.iter().filter_map(|id| table.password_user(id)))
+    }
+
+    /// While users and roles take no part, these users still match their entries with
+    /// [`STORED_PASSWORD`]: disabling access control must not lock them out of their own nodes.
+    pub(super) fn stored_users(&self) -> impl Iterator<Item = &str> {
+        verified_users(if self.table.is_none() { self.ids } else { &[] })
     }
 }
 
@@ -218,6 +225,10 @@ impl Rules {
             ("digest", _) if caller.password_users().any(|user| user == digest_user(wanted)) => {
                 true
             }
+            ("digest", _) if wanted.text().ends_with(STORED_PASSWORD) => {
+                let parts = wanted.text().split_once(':');
+                caller.stored_users().any(|user| parts == Some((user, STORED_PASSWORD)))
+            }
             (scheme, _) => self.is_user(scheme) && same_scheme.any(|id| id.text() == wanted.text()),
         }
     }
@@ -226,6 +237,12 @@ impl Rules {
 /// `ip:0.0.0.0/0` is another way to write `world:anyone`.
 pub fn is_everybody(id: &Id) -> bool {
     id.is_anyone() || (id.scheme() == "ip" && ip::is_every_address(id.text()))
+}
+
+/// The stored users for whom a server has found the caller's password right.
+pub(super) fn verified_users(ids: &[Id]) -> impl Iterator<Item = &str> {
+    let of_users = ids.iter().filter(|id| id.scheme() == rbac::USER_SCHEME);
+    of_users.filter_map(|id| id.text().split_once(':')).map(|(user, _salt)| user)
 }
 
 pub(super) fn digest_user(id: &Id) -> &str {
