@@ -8,7 +8,9 @@ use ipnet::IpNet;
 use proto::{Id, Zxid, path, perms};
 use smallvec::SmallVec;
 
-use crate::{ADMIN_ROLE, Alias, Capability, Document, Mode, Password, Role, USER_SCHEME};
+use crate::{
+    ADMIN_ROLE, Alias, Capability, Document, Mode, PROXY_MARK, Password, Role, USER_SCHEME,
+};
 
 type Index<T> = HashMap<Box<str>, T, FixedState>;
 
@@ -221,12 +223,13 @@ impl Table {
 
     fn members(&self, ids: &[Id]) -> SmallVec<[&Member; 2]> {
         let mut numbers = SmallVec::<[usize; 2]>::new();
+        let is_proxied = || ids.iter().any(|id| id.scheme() == "ip" && id.text() == PROXY_MARK);
         for id in ids {
             match id.scheme() {
                 USER_SCHEME => numbers.extend(self.by_password.get(id.text()).copied()),
                 "sasl" => numbers.extend(self.by_principal.get(id.text()).copied()),
                 "x509" => numbers.extend(self.by_subject.get(id.text()).copied()),
-                "ip" if !self.networks.is_empty() => {
+                "ip" if !self.networks.is_empty() && !is_proxied() => {
                     let Ok(address) = id.text().parse::<IpAddr>() else { continue };
                     let networks = self.networks.iter().filter(|(it, _)| it.contains(&address));
                     numbers.extend(networks.map(|(_, number)| *number));

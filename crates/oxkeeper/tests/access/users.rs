@@ -418,3 +418,19 @@ fn an_acl_names_a_user_without_the_hash_of_its_password() {
         assert!(can_read(&mut alice, path) && !can_read(&mut impostor, path), "{path}");
     }
 }
+
+#[test]
+fn a_caller_behind_a_proxy_is_not_the_user_of_its_address() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&[
+        APP[0],
+        APP[1],
+        "user add hosts --role app --address 127.0.0.1",
+        "create /app",
+        ENABLE,
+    ]);
+    let status = |login, place| site.ask("GET /api/node?path=/app", login, place).status;
+    assert_eq!(status(Login::Anonymous, Place::Local), 200);
+    assert_eq!(status(Login::Anonymous, Place::Proxy), 403);
+    assert_eq!(status(Login::Ordinary, Place::Proxy), 200);
+}

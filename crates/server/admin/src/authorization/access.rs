@@ -57,6 +57,10 @@ impl Access {
         interface: Interface,
     ) -> Self {
         let (address, origin) = credentials::locate(&server, caller, request);
+        let mut ids = Rules::initial_ids(address);
+        if origin == Origin::Proxy {
+            ids.push(Id::new("ip", rbac::PROXY_MARK));
+        }
         Access {
             server,
             connection: caller.connection.clone(),
@@ -64,7 +68,7 @@ impl Access {
             address: SocketAddr::new(address, caller.port),
             origin,
             interface,
-            ids: Rules::initial_ids(address).into(),
+            ids: ids.into(),
             digest: None,
             grant: None,
         }
