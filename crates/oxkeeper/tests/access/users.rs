@@ -434,3 +434,20 @@ fn a_caller_behind_a_proxy_is_not_the_user_of_its_address() {
     assert_eq!(status(Login::Anonymous, Place::Proxy), 403);
     assert_eq!(status(Login::Ordinary, Place::Proxy), 200);
 }
+
+#[test]
+fn a_dry_run_names_who_changes_quotas_or_members() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&["access enable --dry-run --for 0s"]);
+    let create = |path| request::create(Some(path), None, Some(&request::open_acl()), 0);
+    let multi = request::multi(&[Part::new(OpCode::Create, create("/zookeeper/quota/b"))]);
+    for (user, op, body) in [
+        ("single", OpCode::Create, create("/zookeeper/quota/a")),
+        ("multi", OpCode::Multi, multi),
+        ("scaler", OpCode::Reconfig, request::reconfig(None, Some("3"), None, -1)),
+    ] {
+        log_in(&site, &format!("{user}:pw")).unwrap().ask(op, &body).unwrap();
+        let report = try_as_super("access status").unwrap();
+        assert!(report.contains(&format!("{user} from 127.0.0.1: operate (1 time)")), "{report}");
+    }
+}

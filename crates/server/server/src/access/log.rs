@@ -63,17 +63,7 @@ impl AccessLog {
 
     /// Logs a use. [`AccessLog::audit`] follows when its outcome is known.
     pub fn granted(&self, attempt: Attempt<'_>, grant: Grant) {
-        let access = &self.rules.access;
-        let Attempt { caller, capability, .. } = attempt;
-        // Reading the list of refusals needs `Administer`, and must not add to that list.
-        let is_dry_run =
-            access.is_active() && !access.is_enabled() && capability != Capability::Administer;
-        if is_dry_run
-            && grant != Grant::SuperUser
-            && !caller.has_role_with(capability, &access.table())
-        {
-            self.rules.record_refusal(caller.ids, capability.name(), None);
-        }
+        self.note_for_dry_run(attempt);
         let line = format!("Admin access granted: {}, {grant}", self.describe(attempt));
         let note = match attempt.capability {
             Capability::Observe => self.limit(attempt.caller.address, &line),
@@ -81,6 +71,21 @@ impl AccessLog {
         };
         if let Some(note) = note {
             info!("{line}{note}");
+        }
+    }
+
+    /// In a dry run, records the request if enabled access control would refuse it.
+    pub(crate) fn note_for_dry_run(&self, attempt: Attempt<'_>) {
+        let access = &self.rules.access;
+        let Attempt { caller, capability, .. } = attempt;
+        // Reading the list of refusals needs `Administer`, and must not add to that list.
+        let is_dry_run =
+            access.is_active() && !access.is_enabled() && capability != Capability::Administer;
+        if is_dry_run
+            && !caller.is_super_user()
+            && !caller.has_role_with(capability, &access.table())
+        {
+            self.rules.record_refusal(caller.ids, capability.name(), None);
         }
     }
 

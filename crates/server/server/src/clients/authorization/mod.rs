@@ -75,7 +75,16 @@ impl RequestHandler<'_> {
             _ => false,
         };
         if is_ordinary {
-            return within_limits(self, conn);
+            let taken = within_limits(self, conn);
+            // Quotas and reconfig are ordinary only until access control is enabled.
+            let stays_ordinary = matches!(kind, AdminRequest::SetAcl | AdminRequest::SetParentAcl);
+            if !stays_ordinary
+                && self.shared.rules.access.is_active()
+                && matches!(taken, Taken::Yes)
+            {
+                log.note_for_dry_run(kind.attempt(conn));
+            }
+            return taken;
         }
         // Earlier requests may change the root's ACL, and their replies come first.
         if conn.fence.with_core() > 0 {
