@@ -19,6 +19,8 @@ pub const CLEANUP_TIMEOUT: Duration = Duration::from_secs(3);
 const OUTAGE_NOTICE: Duration = Duration::from_secs(3);
 /// After this time without a first connection, the ports are checked for TLS.
 const MISMATCH_DELAY: Duration = Duration::from_secs(1);
+/// How often a waiting command checks that it may still read its node.
+const READ_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const STATE_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 pub struct Connection {
@@ -125,6 +127,29 @@ impl Connection {
                 is_reported = false;
             }
             was_down = is_down;
+        }
+    }
+
+    /// Awaits `work`, which follows the node at `path`, and fails when that node may not be read.
+    /// Servers withhold the events of such a node, and send none for a change of its ACL.
+    pub async fn while_readable<T>(
+        &self,
+        path: &str,
+        work: impl Future<Output = Result<T, Failure>>,
+    ) -> Result<T, Failure> {
+        let refused = async {
+            loop {
+                sleep(READ_CHECK_INTERVAL).await;
+                if let Err(error) = self.source.client().exists(path).await
+                    && error.code() == ErrorCode::NoAuth
+                {
+                    return error;
+                }
+            }
+        };
+        tokio::select! {
+            result = work => result,
+            error = refused => Err(error.into()),
         }
     }
 

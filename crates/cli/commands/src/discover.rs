@@ -46,9 +46,10 @@ impl Args {
             return list.await.map(|()| 0);
         };
         let registry = Registry::new(&connection.source, &self.base_path);
-        registry.service_path(name)?;
+        let path = registry.service_path(name)?;
         let outcome = if self.watch {
-            until_terminated(follow(&connection, &registry, name, output)).await
+            let following = follow(&connection, &registry, name, output);
+            until_terminated(connection.while_readable(&path, following)).await
         } else {
             self.print_once(&connection, name, output).await
         };

@@ -54,7 +54,8 @@ impl Args {
         let connection = self.target.resolve()?.open(output).await?;
         let election = Election::new(&connection.source, &self.path).compat(self.compat.into());
         let Some(id) = &self.id else {
-            let observed = until_terminated(observe(&connection, &election, output)).await;
+            let observing = observe(&connection, &election, output);
+            let observed = until_terminated(connection.while_readable(&self.path, observing)).await;
             connection.close().await;
             return observed;
         };

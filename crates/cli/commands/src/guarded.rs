@@ -77,7 +77,10 @@ async fn hold(
     if !exit.was_stopped {
         return Ok(exit);
     }
-    let reason = loss.unwrap_or(recipes::Loss::InDoubt);
+    let reason = match guard.refusal() {
+        Some(error) => Failure::from(error).message,
+        None => loss.unwrap_or(recipes::Loss::InDoubt).to_string(),
+    };
     let message = format!("lost {subject}: {reason}; {}", exit.stop_result());
     Err(Failure::new(message).with_exit_code(exit_code::LOCK_LOST))
 }

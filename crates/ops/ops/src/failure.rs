@@ -140,7 +140,8 @@ impl From<recipes::Error> for Failure {
                  oxkeeper access explain"
             }
             Some(ErrorCode::AuthFailed) => {
-                "; check --auth (for example digest:user:password) and the SASL settings"
+                "; check --auth (for example digest:user:password) and the SASL settings, and whether \
+                 the password has changed or expired"
             }
             Some(ErrorCode::NoChildrenForEphemerals) => "; use a path below persistent nodes",
             _ => "",

@@ -5,8 +5,9 @@
 mod admin_port;
 mod client_port;
 mod command;
-mod forwarded;
+mod ended_rights;
 mod first_administrator;
+mod forwarded;
 mod logging;
 mod members;
 mod site;

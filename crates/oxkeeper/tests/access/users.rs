@@ -53,7 +53,10 @@ fn changes_reach_open_connections_watches_and_feeds() {
     site.wait_until("alice is known", || can_read(&mut alice, "/app"));
     alice.set_data("/app", b"new", -1).unwrap();
     assert_eq!(alice.events().len(), 1);
-    assert!(!can_read(&mut stranger, "/app") && stranger.events().is_empty());
+    stranger.wait_closed().unwrap();
+    assert!(stranger.events().is_empty());
+    let mut stranger = site.client(Login::Anonymous, Place::Remote);
+    assert!(!can_read(&mut stranger, "/app"));
     assert_eq!(stranger.delete("/app", -1).unwrap_err().code(), Some(ErrorCode::NoAuth));
     stranger.create("/apple", b"", 0).unwrap();
     let first = feed.find(|line| line.contains("\"path\"")).unwrap();
@@ -78,13 +81,16 @@ fn a_password_is_rotated_and_digest_acls_go_on_matching() {
     site.wait_until("both read", || can_read(&mut old, "/own") && can_read(&mut new, "/own"));
 
     as_super(&["user password alice --keep-old 200ms --password-stdin < newer"]);
-    site.wait_until("both expire", || !can_read(&mut old, "/own") && !can_read(&mut new, "/own"));
+    old.wait_closed().unwrap();
+    new.wait_closed().unwrap();
     assert!(log_in(&site, "alice:pw").is_none());
-    assert!(can_read(&mut log_in(&site, "alice:newer").unwrap(), "/own"));
+    let mut newer = log_in(&site, "alice:newer").unwrap();
+    assert!(can_read(&mut newer, "/own"));
     assert_eq!(site.ask("GET /api/node?path=/own", Login::Ordinary, Place::Local).status, 401);
 
     as_super(&["user remove alice"]);
-    assert!(log_in(&site, "alice:pw").is_none() && !can_read(&mut old, "/own"));
+    assert!(log_in(&site, "alice:pw").is_none());
+    newer.wait_closed().unwrap();
     as_super(&["access disable --yes", APP[1], "user remove alice", ENABLE]);
     assert!(log_in(&site, "alice:pw").is_none());
 }
@@ -179,7 +185,8 @@ fn no_event_is_lost_while_an_earlier_login_is_checked() {
     let add = request::set_data(Some(rbac::NODE), Some(&document.encode()), -1);
     let create = request::create(Some("/app"), None, Some(&request::open_acl()), 0);
     root.multi(&[Part::new(OpCode::SetData, add), Part::new(OpCode::Create, create)]).unwrap();
-    assert!(can_read(&mut alice, "/app") && !can_read(&mut impostor, "/app"));
+    assert!(can_read(&mut alice, "/app"));
+    impostor.wait_closed().unwrap();
     assert_eq!((alice.events().len(), impostor.events().len()), (1, 0));
 }
 

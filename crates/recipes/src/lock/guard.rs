@@ -12,7 +12,7 @@
 
 use std::time::{Duration, Instant};
 
-use oxkeeper_client::{Client, ErrorCode, Op, OpResult};
+use oxkeeper_client::{Client, ErrorCode, Op, OpResult, State};
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tokio::time::{sleep, sleep_until};
@@ -58,6 +58,8 @@ pub enum Loss {
 struct LeaseState {
     lease: Lease,
     loss: Option<Loss>,
+    /// The error with which a server has answered the last heartbeat.
+    refusal: Option<ErrorCode>,
 }
 
 #[derive(Debug)]
@@ -89,7 +91,7 @@ impl Guard {
                 sleep(interval / 2).await;
             }
         }
-        let (sender, state) = watch::channel(LeaseState { lease, loss: None });
+        let (sender, state) = watch::channel(LeaseState { lease, loss: None, refusal: None });
         let task = tokio::spawn(run_heartbeat(client.clone(), node.path.clone(), sender));
         Ok(Some(Guard { node, state, _heartbeat: AbortOnDrop(task.abort_handle()) }))
     }
@@ -126,6 +128,16 @@ impl Guard {
         let mut state = self.state.clone();
         let lost = state.wait_for(|state| state.loss.is_some()).await;
         lost.ok().and_then(|state| state.loss).unwrap_or(Loss::SessionEnded)
+    }
+
+    /// The error with which a server has refused the holder's login or its last heartbeat, as after
+    /// the end of a password or a role. It is then the cause of a [`Loss`].
+    pub fn refusal(&self) -> Option<Error> {
+        let code = match self.node.client.state() {
+            State::AuthFailed => ErrorCode::AuthFailed,
+            _ => self.state.borrow().refusal?,
+        };
+        Some(oxkeeper_client::Error::new(code).at(self.path()).into())
     }
 
     /// Waits until the lease differs from `known`, to pass it on to a watchdog. Cancel safe.
@@ -168,7 +180,7 @@ impl Guard {
     }
 
     fn loss(&self) -> Option<Loss> {
-        let LeaseState { lease, loss } = *self.state.borrow();
+        let LeaseState { lease, loss, .. } = *self.state.borrow();
         let ended = (!self.node.client.state().is_alive()).then_some(Loss::SessionEnded);
         loss.or(ended).or(lease.remaining().is_zero().then_some(Loss::InDoubt))
     }
@@ -204,7 +216,7 @@ async fn run_heartbeat(client: Client, path: String, state: watch::Sender<LeaseS
             biased;
             () = sleep_until(lease.in_doubt_at.into()) => break Loss::InDoubt,
             () = async { while watcher.next().await.is_some() {} } => break Loss::SessionEnded,
-            result = heartbeat(&client, &path, lease) => match result {
+            result = heartbeat(&client, &path, lease, &state) => match result {
                 Ok(_) if lease.remaining().is_zero() => break Loss::InDoubt,
                 Ok(lease) => state.send_modify(|state| state.lease = lease),
                 Err(loss) => break loss,
@@ -214,12 +226,20 @@ async fn run_heartbeat(client: Client, path: String, state: watch::Sender<LeaseS
     state.send_modify(|state| state.loss = Some(loss));
 }
 
-async fn heartbeat(client: &Client, path: &str, lease: Lease) -> Result<Lease, Loss> {
+async fn heartbeat(
+    client: &Client,
+    path: &str,
+    lease: Lease,
+    state: &watch::Sender<LeaseState>,
+) -> Result<Lease, Loss> {
     let interval = heartbeat_interval(client);
     // A short lease is extended sooner.
     sleep((lease.remaining() / 3).clamp(interval / 8, interval)).await;
     loop {
-        match client.multi(&[check(path)]).await {
+        let result = client.multi(&[check(path)]).await;
+        let refusal = result.as_ref().err().filter(|error| is_refusal(error));
+        state.send_modify(|state| state.refusal = refusal.map(oxkeeper_client::Error::code));
+        match result {
             Ok(_) => return Ok(Lease::of(client)),
             Err(error) if error.code() == ErrorCode::NoNode => return Err(Loss::NodeDeleted),
             Err(error) if is_transient(&error) => sleep(interval / 32).await,
@@ -227,4 +247,9 @@ async fn heartbeat(client: &Client, path: &str, lease: Lease) -> Result<Lease, L
             Err(_) => sleep(interval / 4).await,
         }
     }
+}
+
+/// Whether a heartbeat has failed for a reason that no [`Loss`] names.
+fn is_refusal(error: &oxkeeper_client::Error) -> bool {
+    !is_transient(error) && !matches!(error.code(), ErrorCode::NoNode | ErrorCode::SessionExpired)
 }

@@ -38,7 +38,8 @@ pub(super) struct Args {
 impl Args {
     pub async fn run(&self, connection: &Connection, output: Output) -> Outcome {
         if self.watch {
-            return until_terminated(self.follow(connection, output)).await;
+            let follow = connection.while_readable(&self.path, self.follow(connection, output));
+            return until_terminated(follow).await;
         }
         let mut mirror = Mirror::new(&(&connection.connect().await?).into(), &self.path);
         if !mirror.settle().await? {

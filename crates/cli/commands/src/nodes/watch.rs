@@ -45,7 +45,8 @@ pub struct Args {
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let connection = self.target.resolve()?.open(output).await?;
-        let outcome = until_terminated(self.follow(&connection, output)).await;
+        let follow = connection.while_readable(&self.path, self.follow(&connection, output));
+        let outcome = until_terminated(follow).await;
         connection.close().await;
         outcome
     }

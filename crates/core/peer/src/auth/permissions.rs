@@ -129,16 +129,9 @@ impl Rules {
             || self.entries_allow(acl, Caller { ids, wanted, public: wanted, table: None })
     }
 
-    /// Whether the caller has logged in under the name of a user who is in force, but not with a
-    /// present password.
+    /// [`is_outdated_login`] under the present users.
     pub fn has_outdated_login(&self, ids: &[Id]) -> bool {
-        if is_super(ids) {
-            return false;
-        }
-        let table = self.access.read();
-        let is_current = |user| ids.iter().any(|id| table.password_user(id) == Some(user));
-        let mut names = ids.iter().filter(|id| id.scheme() == "digest").map(digest_user);
-        names.any(|name| table.is_in_force(name) && !is_current(name))
+        is_outdated_login(&self.access.read(), ids)
     }
 
     /// Records that users and roles refuse this caller, or would if they were enabled.
@@ -237,6 +230,14 @@ impl Rules {
 /// `ip:0.0.0.0/0` is another way to write `world:anyone`.
 pub fn is_everybody(id: &Id) -> bool {
     id.is_anyone() || (id.scheme() == "ip" && ip::is_every_address(id.text()))
+}
+
+/// Whether the caller has logged in under the name of a user who is in force, but not with a
+/// present password.
+pub fn is_outdated_login(table: &Table, ids: &[Id]) -> bool {
+    let is_current = |user| ids.iter().any(|id| table.password_user(id) == Some(user));
+    let mut names = ids.iter().filter(|id| id.scheme() == "digest").map(digest_user);
+    !is_super(ids) && names.any(|name| table.is_in_force(name) && !is_current(name))
 }
 
 /// The stored users for whom a server has found the caller's password right.

@@ -14,8 +14,8 @@ use std::ops::DerefMut;
 use proto::clickhouse::Dialect;
 use proto::jute::{Limits, Put, Reader};
 use proto::{
-    Acl, AclList, ErrorCode, Id, MultiHeader, OpCode, Request, SessionId, SetWatches, SubRequest,
-    WatcherKind, Zxid, perms, xid,
+    Acl, AclList, ErrorCode, EventKind, Id, MultiHeader, OpCode, Request, SessionId, SetWatches,
+    SubRequest, WatcherKind, Zxid, perms, xid,
 };
 use tree::{DataTree, NodeId, NodeRef, Watches};
 
@@ -187,7 +187,36 @@ fn set_watches(
     {
         Frame::event(out, event.zxid, event.kind, &event.path);
     }
+    if client.rules.access.is_enabled() {
+        fire_refused_watches(tree, watches, client, request, out);
+    }
     Ok(())
+}
+
+/// Fires the one-time watches on nodes that roles hide from the client, so that it reads again and
+/// gets NOAUTH. They fire whether or not the node has changed, which therefore stays secret.
+fn fire_refused_watches(
+    tree: &DataTree,
+    watches: &mut Watches,
+    client: &Client<'_>,
+    request: &SetWatches<'_>,
+    out: &mut Vec<u8>,
+) {
+    for (paths, kind, event) in [
+        (&request.data, WatcherKind::Data, EventKind::NodeDataChanged),
+        (&request.exist, WatcherKind::Data, EventKind::NodeCreated),
+        (&request.child, WatcherKind::Children, EventKind::NodeChildrenChanged),
+    ] {
+        for path in paths {
+            let Some(acl) = tree.find(path).map(|id| tree.node(id).acl()) else { continue };
+            if !client.rules.allows(path, acl, perms::READ, client.ids)
+                && client.rules.acl_allows(acl, perms::READ, client.ids)
+            {
+                watches.remove(path, kind, client.conn.watcher());
+                Frame::event(out, Zxid(-1), event, path);
+            }
+        }
+    }
 }
 
 /// What a part of a multiRead counts against `multiRead.maxResponseBytes` in Java.

@@ -170,7 +170,7 @@ impl AccessLog {
 }
 
 /// A caller's text in a log line: quoted, escaped and shortened.
-pub(super) struct Quoted<'a>(pub(super) &'a str);
+pub(crate) struct Quoted<'a>(pub(crate) &'a str);
 
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

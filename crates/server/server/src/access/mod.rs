@@ -21,6 +21,7 @@ pub(crate) mod report;
 mod root_acl;
 
 pub use denial::Denial;
+pub(crate) use log::Quoted;
 pub use log::{AccessLog, Attempt};
 pub(crate) use password_checks::PasswordChecks;
 pub use password_checks::{POLL_INTERVAL as PASSWORD_POLL, Verdict};

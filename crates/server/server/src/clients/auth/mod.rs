@@ -1,5 +1,6 @@
 //! Authentication of clients: auth packets and SASL.
 
+mod ended_rights;
 pub(crate) mod jaas;
 mod packets;
 mod sasl;

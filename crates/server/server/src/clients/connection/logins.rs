@@ -1,7 +1,9 @@
 //! The logins of a connection: those that it has made, and the one that is under way.
 
+use std::sync::Arc;
+
 use credentials::ServerExchange;
-use rbac::Login;
+use rbac::{Login, Table};
 
 use crate::access::Verdict;
 
@@ -16,6 +18,8 @@ pub(in crate::clients) struct Logins {
     /// The next request is a login that waits for a password hash.
     awaits_hash: bool,
     is_unverified: bool,
+    /// The users and roles under which the connection began, or was last examined for ended rights.
+    table: Option<Arc<Table>>,
 }
 
 impl Logins {
@@ -51,6 +55,16 @@ impl Logins {
     /// is still being hashed, and could make the client a further user.
     pub(crate) fn rechecked(&mut self, may_gain_rights: bool) {
         self.is_unverified = may_gain_rights;
+    }
+
+    /// Notes the users and roles under which the connection begins. Later calls have no effect.
+    pub(crate) fn begin_under(&mut self, table: &Arc<Table>) {
+        self.table.get_or_insert_with(|| table.clone());
+    }
+
+    /// Moves on to `table`, and returns the earlier one.
+    pub(crate) fn replace_table(&mut self, table: &Arc<Table>) -> Option<Arc<Table>> {
+        self.table.replace(table.clone())
     }
 
     /// The SASL exchange, which `begin` starts for the first token.

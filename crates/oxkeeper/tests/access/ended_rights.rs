@@ -1,0 +1,102 @@
+//! Clients and commands that wait while their password or their rights end.
+
+use std::io::{BufRead, BufReader};
+use std::process::{Child, Command, Stdio};
+
+use proto::OpCode;
+use testkit::client::request;
+
+use super::command::{as_super, oxkeeper, try_as_super};
+use super::site::{Login, Place, Setup, Site};
+
+const REVOKE: &str = "user revoke alice --role vault";
+
+/// Starts a command as alice, and waits for its first line.
+fn start(arguments: &[&str]) -> Child {
+    let mut command = Command::new(testkit::program!());
+    command.args(["--servers", "127.0.0.1:2181", "--auth", "digest:alice:pw"]).args(arguments);
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    BufReader::new(child.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap();
+    child
+}
+
+#[track_caller]
+fn assert_exits_with(site: &Site, mut child: Child, part: &str) {
+    site.wait_until("the command exits", || child.try_wait().unwrap().is_some());
+    let output = child.wait_with_output().unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && said.contains(part), "{said}");
+}
+
+#[test]
+fn commands_name_the_cause() {
+    for (change, cause) in
+        [("user password alice --password-stdin < new", "password"), (REVOKE, "role")]
+    {
+        let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+        as_super(&["create /vault value"]);
+        let watch = start(&["watch", "/vault"]);
+        let lock = start(&["lock", "/vault/job", "--", "sh", "-c", "echo held; exec sleep 600"]);
+        as_super(&[change]);
+        assert_exits_with(&site, watch, cause);
+        assert_exits_with(&site, lock, cause);
+    }
+}
+
+#[test]
+fn a_command_notices_an_acl_that_hides_its_node() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    as_super(&["create /node value"]);
+    let watch = start(&["watch", "/node"]);
+    as_super(&["cli setAcl /node world:anyone:w"]);
+    assert_exits_with(&site, watch, "ACL");
+}
+
+#[test]
+fn only_a_client_that_loses_a_watch_is_disconnected_and_the_watch_then_fires() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    as_super(&[
+        "create -p /vault/a",
+        "create /vault/own",
+        "cli setAcl /vault/own digest:alice:x:r",
+    ]);
+    let connect = || site.client(Login::Ordinary, Place::Remote);
+    let [mut data, mut children, mut recursive, mut unaffected] =
+        std::array::from_fn(|_| connect());
+    data.get_data("/vault/a", true).unwrap();
+    children.get_children("/vault", true).unwrap();
+    recursive.call(OpCode::AddWatch, &request::path_version(Some("/"), 1)).unwrap();
+    unaffected.get_children("/", true).unwrap();
+    unaffected.get_data("/vault/own", true).unwrap();
+    as_super(&[REVOKE]);
+    for mut client in [data, children, recursive] {
+        client.wait_closed().unwrap();
+    }
+
+    // Whether the nodes have changed since the client's zxid makes no difference.
+    let lists = [vec!["/vault/a".to_owned()], Vec::new(), vec!["/vault".to_owned()]];
+    for zxid in [0, i64::MAX] {
+        let mut again = connect();
+        again.call(OpCode::SetWatches, &request::set_watches(zxid, &lists)).unwrap();
+        assert_eq!(again.events().len(), 2);
+    }
+    unaffected.ping().unwrap();
+}
+
+#[test]
+fn a_dry_run_names_a_client_that_only_waits() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let mut client = site.client(Login::Anonymous, Place::Remote);
+    client.exists("/app/flag", true).unwrap();
+    as_super(&["role grant app --path /app --permissions r", "access enable --dry-run --for 0s"]);
+    site.wait_until("it is named", || {
+        try_as_super("access status").unwrap().contains("read in /app")
+    });
+    client.ping().unwrap();
+}
+
+#[test]
+fn an_administrator_who_ends_its_own_password_gets_the_answer() {
+    let Some(_site) = Site::start(Setup::Roles, &[]) else { return };
+    oxkeeper("--auth digest:ops:pw user password ops --password-stdin < new").unwrap();
+}
