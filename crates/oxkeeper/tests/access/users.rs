@@ -302,7 +302,7 @@ fn mistakes_are_named_and_change_nothing() {
         ("user add bob --password-stdin < \n", "one line"),
         ("user add bob --password-stdin < a\nb", "one line"),
         ("user add bob --certificate cn=bob", "no subject"),
-        ("user add bob --certificate CN=bob,emailAddress=b@example.org", "no subject"),
+        ("user add bob --certificate CN=bob,mail=b@example.org", "no subject"),
         ("user add bob --address 10.1.2.3/2", "all of 0.0.0.0/2"),
         ("user add b:b --sasl bob", "cannot name a user"),
         ("user add bob --address 10.0.0.0/33", "expected an IP address"),

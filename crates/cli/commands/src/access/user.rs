@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, TargetArgs, duration_with_unit, time_text};
 use ops::access::view::{PasswordView, UserView};
-use ops::access::{Change, UserItems};
+use ops::access::{Change, UserItems, subject};
 
 use super::{change, note_if_unenforced, or_none, password, print, print_all, print_removed, read};
 
@@ -111,7 +111,7 @@ struct Items {
     /// A SASL user or Kerberos principal, as in a sasl ACL
     #[arg(long, value_name = "PRINCIPAL")]
     sasl: Vec<String>,
-    /// The subject of a client certificate, as in an x509 ACL
+    /// The subject of a client certificate: the line of openssl or keytool, or as in an x509 ACL
     #[arg(long, value_name = "SUBJECT")]
     certificate: Vec<String>,
     /// An IP address or a network
@@ -191,6 +191,11 @@ impl Args {
             }
         };
         let stored = change(&target, wanted, self.yes, output).await?;
+        if let Action::Add { items, .. } | Action::Grant { items, .. } = &self.action {
+            for doubt in items.certificate.iter().filter_map(|text| subject::doubt(text)) {
+                output.note(&doubt);
+            }
+        }
         let user = stored.user(name)?;
         // Granting and revoking this role, and the logins of its users, take effect at once.
         let mut roles =

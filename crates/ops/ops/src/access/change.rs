@@ -9,6 +9,7 @@ use rbac::{
 };
 use serde::Deserialize;
 
+use super::subject;
 use crate::subtree;
 use crate::{Failure, FailureKind, closest_name, znode_path};
 
@@ -208,9 +209,14 @@ impl Edit {
 
 impl UserItems {
     fn aliases(&self) -> Result<Vec<Alias>, Failure> {
-        let principals = self.sasl.iter().map(|text| Ok(Alias::Sasl(text.clone())));
-        let subjects = self.certificates.iter().map(|text| subject(text).map(Alias::Certificate));
-        principals.chain(subjects).chain(self.addresses.iter().map(|text| address(text))).collect()
+        let mut aliases = Vec::from_iter(self.sasl.iter().cloned().map(Alias::Sasl));
+        for text in &self.certificates {
+            aliases.extend(subject::identities(text)?.into_iter().map(Alias::Certificate));
+        }
+        for text in &self.addresses {
+            aliases.push(address(text)?);
+        }
+        Ok(aliases)
     }
 }
 
@@ -230,26 +236,6 @@ fn address(text: &str) -> Result<Alias, Failure> {
         )));
     }
     Ok(Alias::Address(network))
-}
-
-/// Parses a certificate's subject, and drops the blanks that `openssl x509 -subject` prints and a
-/// server's identities lack.
-fn subject(text: &str) -> Result<String, Failure> {
-    let subject = text.trim().trim_start_matches("subject=").replace(" = ", "=");
-    let parts: Vec<_> = subject.split("\\,").map(|part| part.replace(", ", ",")).collect();
-    // An identity has its attribute types in capitals or as numbers, so no other would ever match.
-    let is_attribute = |text: &str| {
-        let is_type = |key: &str| key.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '.'));
-        text.split_once('=').is_some_and(|(key, _)| is_type(key))
-    };
-    if parts.concat().split(',').all(is_attribute) {
-        Ok(parts.join("\\,"))
-    } else {
-        Err(Failure::invalid(format!(
-            "{text:?} is no subject of a certificate, such as CN=app,O=Example; connect with \
-             that certificate and run: oxkeeper cli whoami"
-        )))
-    }
 }
 
 fn hash(name: &str, password: &str) -> Result<(Login, Password), Failure> {
@@ -337,6 +323,9 @@ fn revoke_user(user: &mut User, name: &str, items: &UserItems) -> Result<(), Fai
     if let Some(role) = items.roles.iter().find(|role| !user.roles.remove(*role)) {
         return Err(lacks(&holder, format!("the role {role}")));
     }
+    // A subject can always be revoked as `user show` prints it, however that text would be parsed.
+    let mut items = items.clone();
+    items.certificates.retain(|text| !user.aliases.remove(&Alias::Certificate(text.clone())));
     match items.aliases()?.into_iter().find(|alias| !user.aliases.remove(alias)) {
         Some(alias) => Err(lacks(&holder, alias)),
         None => Ok(()),

@@ -4,6 +4,7 @@ mod change;
 mod plan;
 pub mod report;
 pub mod store;
+pub mod subject;
 pub mod view;
 
 pub use change::{Change, Edit, UserItems};
