@@ -458,3 +458,34 @@ fn a_dry_run_names_who_changes_quotas_or_members() {
         assert!(report.contains(&format!("{user} from 127.0.0.1: operate (1 time)")), "{report}");
     }
 }
+
+#[test]
+fn events_and_audit_lines_say_who_has_granted_what() {
+    let Some(site) = Site::start(Setup::OpenRoot, &["audit.enable=true"]) else { return };
+    let roles = Vec::from_iter(["a", "b", "c", "d"].map(|letter| letter.repeat(100)));
+    for role in &roles {
+        as_super(&[&format!("role grant {role} --capability backup")]);
+    }
+    let grant_all = format!("user grant alice --role {} --sasl al", roles.join(","));
+    as_super(&[
+        APP[0],
+        APP[1],
+        &grant_all,
+        "role revoke app --path /app --permissions wa",
+        "role remove app",
+    ]);
+    let events = try_as_super("events").unwrap();
+    for (summary, details) in [
+        ("added role app", "granted cdrwa on /app"),
+        (&*roles[0], "granted capability backup"),
+        ("added user alice", "granted role app; granted a password"),
+        ("changed user alice", &format!("granted role {}; granted login sasl:al", roles[3])),
+        ("changed role app", "revoked wa on /app"),
+        ("changed user alice", "revoked role app"),
+    ] {
+        site.expect_line(&["user=super", "change=", summary, details, "result=success"]);
+        let is_it =
+            |line: &str| ["digest:super", summary, details].iter().all(|part| line.contains(part));
+        assert!(events.lines().any(is_it), "{details}\n{events}");
+    }
+}

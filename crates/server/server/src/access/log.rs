@@ -12,6 +12,7 @@ use proto::{Id, SessionId};
 use tracing::{info, warn};
 
 use super::Capability;
+use super::differences::Difference;
 use super::policy::Grant;
 use super::principal::Principal;
 use crate::observe::audit::{self, Entry, Outcome};
@@ -37,6 +38,17 @@ pub struct Attempt<'a> {
     /// The name of the operation in the audit log.
     pub operation: &'static str,
     pub znode: Option<&'static str>,
+}
+
+/// An administrator's write on the client port that waits for its reply.
+#[derive(Debug)]
+pub(crate) struct PendingWrite {
+    description: String,
+    /// The `user` of the audit lines, which only changes of users and roles get.
+    audited_user: Option<String>,
+    session: Option<SessionId>,
+    address: IpAddr,
+    differences: Vec<Difference>,
 }
 
 /// Logs the uses and refusals of capabilities, at a limited rate. The audit log gets every one.
@@ -91,16 +103,54 @@ impl AccessLog {
 
     /// Adds a use that changes something to the timeline.
     pub fn changed(&self, attempt: Attempt<'_>, details: Option<&str>) {
+        let details = details.map(|details| format!(": {}", Quoted(details))).unwrap_or_default();
         self.events.record(
             EventType::Administration,
             Level::Info,
-            self.change_text(attempt, details),
+            self.describe(attempt) + &details,
         );
     }
 
-    pub(crate) fn change_text(&self, attempt: Attempt<'_>, details: Option<&str>) -> String {
-        let details = details.map(|details| format!(": {}", Quoted(details))).unwrap_or_default();
-        self.describe(attempt) + &details
+    /// Keeps what [`AccessLog::written`] needs, because the caller may change before the reply.
+    pub(crate) fn pending(
+        &self,
+        attempt: Attempt<'_>,
+        differences: Vec<Difference>,
+    ) -> PendingWrite {
+        let is_audited = self.is_audited && attempt.capability == Capability::Administer;
+        PendingWrite {
+            description: self.describe(attempt),
+            audited_user: is_audited.then(|| audit::user(&self.rules, attempt.caller.ids)),
+            session: attempt.session,
+            address: attempt.caller.address,
+            differences,
+        }
+    }
+
+    /// Records a write that has succeeded, or with [`Outcome::Invoked`] one that may have.
+    pub(crate) fn written(&self, write: &PendingWrite, outcome: Outcome) {
+        let doubt = if outcome == Outcome::Invoked {
+            "Outcome unknown, the client has disconnected: "
+        } else {
+            ""
+        };
+        for Difference { summary, details } in &write.differences {
+            let message = format!("{doubt}{}: {}{details}", write.description, Quoted(summary));
+            self.events.record(EventType::Administration, Level::Info, message);
+            if let Some(user) = &write.audited_user {
+                let change = format!("{summary}{details}");
+                let entry = Entry {
+                    session: write.session,
+                    user: Some(user),
+                    ip: Some(write.address),
+                    operation: "access",
+                    znode: Some(rbac::NODE),
+                    change: Some(&change),
+                    ..Entry::default()
+                };
+                entry.log(outcome);
+            }
+        }
     }
 
     pub fn refused(&self, attempt: Attempt<'_>, reason: &dyn fmt::Display) {

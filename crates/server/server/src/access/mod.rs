@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | [`policy`] | decides capabilities, and whether required authentication is satisfied |
 //! | [`log`] | logs and audits each use and each refusal |
+//! | [`differences`] | says who was granted what |
 //! | [`password_checks`] | hashes the logins of users, away from the request path |
 //! | [`report`] | the status and explanations that administrators ask for |
 //! | [`passwords`] | slows down an address that sends wrong passwords |
@@ -12,6 +13,7 @@
 //! Invariant: only [`Policy::authorize`] decides who is an administrator.
 
 mod denial;
+pub(crate) mod differences;
 mod log;
 mod password_checks;
 mod passwords;
@@ -21,8 +23,8 @@ pub(crate) mod report;
 mod root_acl;
 
 pub use denial::Denial;
-pub(crate) use log::Quoted;
 pub use log::{AccessLog, Attempt};
+pub(crate) use log::{PendingWrite, Quoted};
 pub(crate) use password_checks::PasswordChecks;
 pub use password_checks::{POLL_INTERVAL as PASSWORD_POLL, Verdict};
 pub(crate) use passwords::PasswordThrottle;

@@ -37,6 +37,8 @@ pub(crate) struct Entry<'a> {
     pub(crate) znode: Option<&'a str>,
     pub(crate) znode_type: Option<&'a str>,
     pub(crate) acl: Option<&'a str>,
+    /// What a write changes about users and roles. Java has no such field.
+    pub(crate) change: Option<&'a str>,
 }
 
 impl Entry<'_> {
@@ -62,6 +64,7 @@ impl fmt::Display for Entry<'_> {
             ("znode", self.znode),
             ("znode_type", self.znode_type),
             ("acl", self.acl),
+            ("change", self.change),
         ];
         let given = fields.into_iter().filter_map(|(name, value)| Some((name, value?)));
         for (number, (name, value)) in given.enumerate() {
@@ -175,7 +178,7 @@ mod tests {
             operation: "create",
             znode: Some("/a"),
             znode_type: Some("persistent"),
-            acl: None,
+            ..Entry::default()
         };
         assert_eq!(
             entry.to_string(),

@@ -21,7 +21,7 @@ use tracing::warn;
 use tree::{DataTree, NodeId};
 
 pub(super) use self::request::AdminRequest;
-use crate::access::{Attempt, Capability, Grant, Interface, report, super_id};
+use crate::access::{Attempt, Capability, Grant, Interface, PendingWrite, report, super_id};
 use crate::clients::connection::state::Conn;
 use crate::clients::observe::load_report::ReportJob;
 use crate::clients::requests::delay::Wait;
@@ -37,8 +37,8 @@ const REPORT_POLL_US: i64 = 5000;
 pub(super) struct PendingAdministration {
     /// The report of the load that the next request waits for.
     report: Option<Arc<ReportJob>>,
-    /// The timeline's text for a write that the core has yet to answer.
-    event: Option<Box<str>>,
+    /// A write that the core has yet to answer.
+    write: Option<Box<PendingWrite>>,
 }
 
 impl RequestHandler<'_> {
@@ -95,7 +95,8 @@ impl RequestHandler<'_> {
         let outcome =
             policy.authorize(attempt.caller, attempt.capability, Interface::Oxkeeper, Some(root));
         let grant = match (outcome, kind) {
-            (Ok(_), AdminRequest::SetRootAcl) | (Err(_), AdminRequest::ReadLimits) => {
+            (Ok(_), AdminRequest::SetRootAcl)
+            | (Err(_), AdminRequest::ReadLimits | AdminRequest::UsersInMulti) => {
                 return within_limits(self, conn);
             }
             (Err(_), AdminRequest::SetRootAcl) => {
@@ -125,9 +126,8 @@ impl RequestHandler<'_> {
             log.granted(kind.attempt(conn), grant);
             log.audit(kind.attempt(conn), Outcome::Invoked);
             if request.op.is_write() && conn.fence.with_core() > 0 {
-                let details = timeline::describe(request, tree);
-                let event = log.change_text(kind.attempt(conn), details.as_deref());
-                conn.administration.event = Some(event.into());
+                let write = log.pending(kind.attempt(conn), timeline::describe(request, tree));
+                conn.administration.write = Some(Box::new(write));
             }
         }
         taken

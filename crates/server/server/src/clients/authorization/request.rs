@@ -26,9 +26,10 @@ pub(in crate::clients) enum AdminRequest {
     /// A setACL of `/`, which changes who may run Java's admin commands.
     SetRootAcl,
     Reconfig,
-    /// A request for the node of users and roles. A multi never counts as this, so in a multi only
-    /// the super user can change that node.
+    /// A request for the node of users and roles.
     Users,
+    /// A multi that names the node of users and roles. Only the super user passes that node's ACL.
+    UsersInMulti,
     /// A setACL of a node that has no special meaning.
     SetAcl,
     ChangeQuota,
@@ -59,18 +60,21 @@ impl AdminRequest {
         let mut names_limits = false;
         let mut names_others = false;
         let mut names_quota = false;
+        let mut names_users = false;
         for_each_part(OpCode::Multi, body, |part| {
             if is_limits(part.path) {
                 names_limits = true;
             } else {
                 names_others = true;
                 names_quota |= is_quota(part.path);
+                names_users |= rbac::is_node(part.path);
             }
         });
         match (names_limits, names_others) {
             (true, true) => Some(Self::ChangeLimitsAndOthers),
             (true, false) => Some(Self::ChangeLimits),
-            (false, _) => names_quota.then_some(Self::ChangeQuotaAndOthers),
+            (false, _) if names_quota => Some(Self::ChangeQuotaAndOthers),
+            (false, _) => names_users.then_some(Self::UsersInMulti),
         }
     }
 
@@ -104,7 +108,9 @@ impl AdminRequest {
                 (Capability::Operate, "quota", path::QUOTA)
             }
             Self::Reconfig => (Capability::Operate, "reconfig", path::CONFIG),
-            Self::Users | Self::AccessReport => (Capability::Administer, "access", rbac::NODE),
+            Self::Users | Self::UsersInMulti | Self::AccessReport => {
+                (Capability::Administer, "access", rbac::NODE)
+            }
         };
         let caller = conn.principal();
         let session = conn.lifecycle.session();

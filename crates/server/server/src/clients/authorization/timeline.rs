@@ -1,16 +1,14 @@
 //! Puts an administrator's write into the timeline, with what it changes, once it has succeeded.
 
-use std::collections::BTreeMap;
-use std::fmt::Display;
-
 use admin_types::limits;
 use proto::jute::Reader;
 use proto::{MultiHeader, OpCode, ReplyHeader};
 use tree::DataTree;
 
+use crate::access::differences::{self, Difference};
 use crate::clients::connection::state::Conn;
 use crate::clients::requests::handler::{Asked, RequestHandler};
-use crate::observe::events::{EventType, Level};
+use crate::observe::audit::Outcome;
 use crate::observe::load::{first_path, for_each_part};
 
 impl RequestHandler<'_> {
@@ -18,18 +16,17 @@ impl RequestHandler<'_> {
     /// earlier replies, so the next reply is its own.
     #[inline]
     pub(in crate::clients) fn record_change(&self, conn: &mut Conn, op: OpCode, frame: &[u8]) {
-        if let Some(event) = conn.administration.event.take()
+        if let Some(write) = conn.administration.write.take()
             && has_succeeded(op, frame)
         {
-            self.shared.events.record(EventType::Administration, Level::Info, event);
+            self.shared.access_log.written(&write, Outcome::Success);
         }
     }
 
     /// Records the pending event of a closed connection: disconnecting must not hide a change.
     pub(in crate::clients) fn record_unanswered_change(&self, conn: &mut Conn) {
-        if let Some(event) = conn.administration.event.take() {
-            let message = format_args!("Outcome unknown, the client has disconnected: {event}");
-            self.shared.events.record(EventType::Administration, Level::Info, message);
+        if let Some(write) = conn.administration.write.take() {
+            self.shared.access_log.written(&write, Outcome::Invoked);
         }
     }
 }
@@ -42,15 +39,25 @@ fn has_succeeded(op: OpCode, frame: &[u8]) -> bool {
             || MultiHeader::decode(&mut reader).is_ok_and(|header| header.op != -1))
 }
 
-/// What the last operation of a request would change in `tree`. It has names, and no secret.
-pub(in crate::clients) fn describe(request: Asked<'_>, tree: &DataTree) -> Option<String> {
+/// What a request would change in `tree`. Of a multi it describes the last write of the users and
+/// roles, or else the last operation.
+pub(super) fn describe(request: Asked<'_>, tree: &DataTree) -> Vec<Difference> {
     let mut last = None;
-    for_each_part(request.op, request.body, |part| last = Some(part));
-    let (op, path) = last.as_ref().map(|part| (part.op, String::from_utf8_lossy(part.path)))?;
+    let mut of_users = None;
+    for_each_part(request.op, request.body, |part| {
+        last = Some(part);
+        if rbac::is_node(part.path) && part.op != OpCode::Check {
+            of_users = Some(part);
+        }
+    });
+    let Some(part) = of_users.or(last) else {
+        return vec![Difference::new(format!("{:?}", request.op))];
+    };
+    let path = String::from_utf8_lossy(part.path);
     let old = tree.find(&path).and_then(|id| tree.node(id).data().bytes()).unwrap_or_default();
-    let new = match op {
+    let new = match part.op {
         // The data is encoded like a path.
-        OpCode::Create | OpCode::Create2 | OpCode::SetData => first_path(last?.fields),
+        OpCode::Create | OpCode::Create2 | OpCode::SetData => first_path(part.fields),
         OpCode::Delete => None,
         _ => Some(old),
     };
@@ -58,30 +65,33 @@ pub(in crate::clients) fn describe(request: Asked<'_>, tree: &DataTree) -> Optio
     let changes = match &*path {
         limits::NODE => {
             let [old, new] = versions.map(|data| limits::Document::parse(data).unwrap_or_default());
-            differences("", &old.tenants, &new.tenants, |limits| format!(" ({limits})"))
+            Vec::from_iter(changed_limits(&old, &new))
         }
         rbac::NODE => {
             let [old, new] = versions.map(|data| rbac::Document::decode(data).unwrap_or_default());
-            let mode = (old.mode != new.mode).then(|| format!("mode {}", new.mode.name()));
-            let users = differences("user ", &old.users, &new.users, |_| String::new());
-            let roles = differences("role ", &old.roles, &new.roles, |_| String::new());
-            mode.into_iter().chain(users).chain(roles).collect()
+            differences::between(&old, &new)
         }
         _ => Vec::new(),
     };
-    Some(if changes.is_empty() { format!("{op:?} {path}") } else { changes.join(", ") })
+    if changes.is_empty() {
+        vec![Difference::new(format!("{:?} {path}", part.op))]
+    } else {
+        changes
+    }
 }
 
-fn differences<K: Ord + Display, V: PartialEq>(
-    noun: &str,
-    old: &BTreeMap<K, V>,
-    new: &BTreeMap<K, V>,
-    details: impl Fn(&V) -> String,
-) -> Vec<String> {
-    let set = new.iter().filter(|(key, value)| old.get(key) != Some(value)).map(|(key, value)| {
-        let verb = if old.contains_key(key) { "changed" } else { "added" };
-        format!("{verb} {noun}{key}{}", details(value))
-    });
-    let removed = old.keys().filter(|key| !new.contains_key(key));
-    set.chain(removed.map(|key| format!("removed {noun}{key}"))).collect()
+fn changed_limits(old: &limits::Document, new: &limits::Document) -> Option<Difference> {
+    let mut changes = Vec::new();
+    for (tenant, limits) in &new.tenants {
+        match old.tenants.get(tenant) {
+            None => changes.push(format!("added {tenant} ({limits})")),
+            Some(before) if before != limits => {
+                changes.push(format!("changed {tenant} ({limits})"))
+            }
+            Some(_) => {}
+        }
+    }
+    let removed = old.tenants.keys().filter(|tenant| !new.tenants.contains_key(tenant));
+    changes.extend(removed.map(|tenant| format!("removed {tenant}")));
+    (!changes.is_empty()).then(|| Difference::new(changes.join(", ")))
 }

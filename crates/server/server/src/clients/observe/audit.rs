@@ -218,6 +218,7 @@ impl Trail {
             znode: path,
             znode_type: change.mode,
             acl: asked.acl.as_deref(),
+            change: None,
         }
     }
 }
