@@ -1,9 +1,11 @@
+use std::net::SocketAddr;
 use std::process::Command;
 
 use proto::OpCode;
 use rustix::process::Signal;
 use serde_json::Value;
 use testkit::client::request;
+use testkit::java::{ServerKind, ServerOptions};
 use testkit::poll::eventually;
 
 use super::SETTINGS;
@@ -86,4 +88,25 @@ fn an_administrators_write_is_an_event_if_it_succeeds_and_says_what_it_changed()
         Vec::from_iter(text.lines().map(|line| line.rsplit('"').nth(1).unwrap())),
         ["added path /app (writes=5/s)", "added role app", "added user hosts", "removed path /app"]
     );
+}
+
+#[test]
+fn events_survive_a_crash() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = ServerOptions::new().data_dir(folder.path());
+    let run = |address: SocketAddr, line: &str| {
+        let mut command = Command::new(testkit::program!());
+        command.args(line.split(' ')).args(["--servers", &address.to_string()]);
+        String::from_utf8(command.output().unwrap().stdout).unwrap()
+    };
+    let server = options.start(ServerKind::Ox).unwrap();
+    run(server.client_addr(), "role grant app --path /app --permissions r");
+    let file = folder.path().join("version-2/oxkeeper.events");
+    eventually(|| std::fs::read_to_string(&file).is_ok_and(|text| text.contains("role app")));
+    // Dropping a server kills it.
+    drop(server);
+    let server = options.start(ServerKind::Ox).unwrap();
+    let text = run(server.client_addr(), "events");
+    assert_eq!(text.matches("start: Started").count(), 2, "{text}");
+    assert_eq!(text.matches("granted r on /app").count(), 1, "{text}");
 }

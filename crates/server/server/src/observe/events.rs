@@ -1,13 +1,16 @@
-//! The server's timeline: a bounded record of notable events, in memory.
+//! The server's timeline: a bounded record of notable events. Recording touches only memory;
+//! [`super::event_file`] keeps a copy for the next start.
 
 use std::collections::VecDeque;
 use std::fmt::Display;
 use std::hash::{BuildHasher, Hash};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use admin_types::events::Event;
 pub(crate) use admin_types::events::{EventType, Level};
 use foldhash::fast::FixedState;
+use serde::{Deserialize, Serialize};
 
 use crate::clock::Clock;
 
@@ -38,6 +41,16 @@ pub(crate) use log_event;
 pub(crate) struct Events {
     clock: Clock,
     state: Mutex<State>,
+    /// Signals [`Events::record`]. Counted events may come at a high rate, and wake nobody.
+    recorded: Condvar,
+}
+
+/// An event with its place in the timeline, by which a later version of it replaces an earlier one.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Numbered {
+    pub(super) number: u64,
+    #[serde(flatten)]
+    pub(super) event: Event,
 }
 
 #[derive(Debug, Default)]
@@ -46,16 +59,17 @@ struct State {
     entries: [VecDeque<Entry>; EventType::NAMES.len()],
     /// The time of the first of the latest expiries, and their number.
     expiries: Option<(i64, u64)>,
-    recorded: u64,
+    /// Grows with each new or changed entry.
+    revision: u64,
 }
 
 #[derive(Debug)]
 struct Entry {
-    /// The time of the event on the monotonic clock, so that a step of the wall clock leaves the
-    /// order alone.
-    at_ms: i64,
-    /// Orders the events of one millisecond.
+    time: Time,
+    /// The revision that has added the entry, which orders the timeline.
     number: u64,
+    /// The revision that has last changed the entry.
+    revision: u64,
     level: Level,
     message: String,
     /// A hash of what its repeats have in common.
@@ -63,13 +77,27 @@ struct Entry {
     count: u64,
 }
 
+#[derive(Debug, Clone, Copy)]
+enum Time {
+    /// The time of an event of this run, in ms. A step of the wall clock moves them all alike.
+    Monotonic(i64),
+    /// The time of an event of an earlier run, in ms since 1970.
+    Wall(i64),
+}
+
 impl Events {
     pub(crate) fn new(clock: Clock) -> Self {
-        Events { clock, state: Mutex::default() }
+        Events { clock, state: Mutex::default(), recorded: Condvar::new() }
     }
 
     pub(crate) fn record(&self, kind: EventType, level: Level, message: impl Display) {
-        self.lock().push(kind, self.clock.monotonic_ms(), level, None, &message);
+        self.lock().push(
+            kind as usize,
+            Time::Monotonic(self.clock.monotonic_ms()),
+            level,
+            &message,
+        );
+        self.recorded.notify_one();
     }
 
     /// Records a warning that may occur at a high rate: once a minute for each `subject`, with a count.
@@ -82,24 +110,60 @@ impl Events {
         self.lock().session_expired(self.clock.monotonic_ms());
     }
 
+    /// Adds an event of an earlier run, unless only a later release knows its type.
+    pub(super) fn restore(&self, event: &Event) {
+        if let Some(kind) = EventType::NAMES.iter().position(|name| *name == event.kind) {
+            self.lock().push(kind, Time::Wall(event.time), event.level, &event.message).count =
+                event.count;
+        }
+    }
+
     /// All events, the oldest first.
     pub(crate) fn list(&self, server: i64) -> Vec<Event> {
-        let state = self.lock();
-        let start_ms = self.clock.wall_start_ms();
-        let by_type = state.entries.iter().zip(EventType::NAMES);
-        let mut all = Vec::from_iter(
-            by_type.flat_map(|(all, kind)| all.iter().map(move |entry| (entry, kind))),
+        self.changed_since(0, server).into_iter().map(|numbered| numbered.event).collect()
+    }
+
+    /// A number that grows with each new or changed event.
+    pub(super) fn revision(&self) -> u64 {
+        self.lock().revision
+    }
+
+    /// Waits until an event is recorded after `revision`, or for `limit`.
+    pub(super) fn wait_beyond(&self, revision: u64, limit: Duration) {
+        drop(
+            self.recorded
+                .wait_timeout_while(self.lock(), limit, |state| state.revision == revision),
         );
-        all.sort_unstable_by_key(|(entry, _)| (entry.at_ms, entry.number));
-        let event = |(entry, kind): (&Entry, &str)| Event {
-            time: start_ms + entry.at_ms,
-            server,
-            kind: kind.to_owned(),
-            level: entry.level,
-            message: entry.message.clone(),
-            count: entry.count,
-        };
-        all.into_iter().map(event).collect()
+    }
+
+    /// Ends [`Events::wait_beyond`] without an event.
+    pub(super) fn wake(&self) {
+        self.lock().revision += 1;
+        self.recorded.notify_one();
+    }
+
+    /// The events that were added or changed after `revision`, the oldest first.
+    pub(super) fn changed_since(&self, revision: u64, server: i64) -> Vec<Numbered> {
+        let start_ms = self.clock.wall_start_ms();
+        let mut all = Vec::new();
+        for (entries, kind) in self.lock().entries.iter().zip(EventType::NAMES) {
+            for entry in entries.iter().filter(|entry| entry.revision > revision) {
+                let event = Event {
+                    time: match entry.time {
+                        Time::Monotonic(ms) => start_ms + ms,
+                        Time::Wall(ms) => ms,
+                    },
+                    server,
+                    kind: kind.to_owned(),
+                    level: entry.level,
+                    message: entry.message.clone(),
+                    count: entry.count,
+                };
+                all.push(Numbered { number: entry.number, event });
+            }
+        }
+        all.sort_unstable_by_key(|numbered| numbered.number);
+        all
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -108,31 +172,37 @@ impl Events {
 }
 
 impl State {
-    fn push(
-        &mut self,
-        kind: EventType,
-        at_ms: i64,
-        level: Level,
-        subject: Option<u64>,
-        message: &dyn Display,
-    ) {
+    /// Adds an entry to the type with the index `kind`.
+    fn push(&mut self, kind: usize, time: Time, level: Level, message: &dyn Display) -> &mut Entry {
         if self.entries.iter().map(VecDeque::len).sum::<usize>() >= EVENTS_MAX {
             self.entries.iter_mut().max_by_key(|entries| entries.len()).map(VecDeque::pop_front);
         }
         let text = message.to_string();
         let message =
             text[..text.floor_char_boundary(MESSAGE_MAX_BYTES)].replace(char::is_control, "?");
-        self.recorded += 1;
-        let entry = Entry { at_ms, number: self.recorded, level, message, subject, count: 1 };
-        self.entries[kind as usize].push_back(entry);
+        self.revision += 1;
+        let revision = self.revision;
+        let entry =
+            Entry { time, number: revision, revision, level, message, subject: None, count: 1 };
+        self.entries[kind].push_back_mut(entry)
     }
 
     fn count(&mut self, kind: EventType, now_ms: i64, subject: u64, message: &dyn Display) {
         let newest = self.entries[kind as usize].iter_mut().rev();
-        let mut recent = newest.take_while(|entry| now_ms - entry.at_ms < REPEAT_WINDOW_MS);
+        let mut recent = newest.take_while(
+            |entry| matches!(entry.time, Time::Monotonic(ms) if now_ms - ms < REPEAT_WINDOW_MS),
+        );
         match recent.find(|entry| entry.subject == Some(subject)) {
-            Some(first) => first.count += 1,
-            None => self.push(kind, now_ms, Level::Warning, Some(subject), message),
+            Some(first) => {
+                self.revision += 1;
+                first.revision = self.revision;
+                first.count += 1;
+            }
+            None => {
+                let first =
+                    self.push(kind as usize, Time::Monotonic(now_ms), Level::Warning, message);
+                first.subject = Some(subject);
+            }
         }
     }
 
@@ -142,10 +212,15 @@ impl State {
             recent.map_or((now_ms, 1), |(first_ms, count)| (first_ms, count + 1));
         self.expiries = Some((first_ms, count));
         let message = format_args!("{count} sessions expired within a minute");
-        match self.entries[EventType::SessionExpiry as usize].back_mut() {
-            Some(entry) if count > MASS_EXPIRY_MIN => entry.message = message.to_string(),
+        let kind = EventType::SessionExpiry as usize;
+        match self.entries[kind].back_mut() {
+            Some(entry) if count > MASS_EXPIRY_MIN => {
+                self.revision += 1;
+                entry.revision = self.revision;
+                entry.message = message.to_string();
+            }
             _ if count < MASS_EXPIRY_MIN => {}
-            _ => self.push(EventType::SessionExpiry, now_ms, Level::Warning, None, &message),
+            _ => _ = self.push(kind, Time::Monotonic(now_ms), Level::Warning, &message),
         }
     }
 }

@@ -4,6 +4,7 @@ pub(crate) mod audit;
 pub(crate) mod backup_age;
 pub(crate) mod disk;
 pub(crate) mod dropped_lines;
+pub(crate) mod event_file;
 pub(crate) mod events;
 pub(crate) mod java_format;
 pub(crate) mod load;

@@ -13,6 +13,7 @@ use super::error::StartError;
 use super::system::spawn;
 use crate::clients::{Clients, IoMessage, serve_load_reports, tls, watch_replay};
 use crate::failure::{FailureSink, guarded};
+use crate::observe::event_file::EventFile;
 use crate::pipeline::{CoreHandle, PurgeThread, purge_if_full};
 use crate::shared::Shared;
 
@@ -30,6 +31,10 @@ pub(super) fn lock_and_make_room(
         }
         lock => lock.inspect(|_| purge_if_full(config, dirs, false)),
     }
+}
+
+pub(super) fn spawn_event_writer(file: Arc<EventFile>) -> Result<(), StartError> {
+    spawn("events", move || file.run()).map(drop)
 }
 
 pub(super) fn spawn_purge(

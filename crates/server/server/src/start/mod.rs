@@ -29,6 +29,7 @@ use crate::ensemble::Topology;
 use crate::failure::{Failure, FailureSink, guarded};
 use crate::four_letter::FourLetterThread;
 use crate::observe::audit;
+use crate::observe::event_file::EventFile;
 use crate::observe::events::{EventType, Level};
 use crate::pipeline::{CoreHandle, recovery};
 use crate::settings;
@@ -56,6 +57,7 @@ pub struct Server {
     admin: Box<dyn AdminPorts>,
     handle: Arc<ServerHandle>,
     is_binding: Option<Arc<AtomicBool>>,
+    event_file: Arc<EventFile>,
     _lock: DirsLock,
 }
 
@@ -81,7 +83,6 @@ impl Server {
         let sasl = ClientSasl::new(&config, &rules)?;
         let topology = config.is_distributed().then(|| Topology::new(&config)).transpose()?;
         let is_binding = topology.as_ref().map(|topology| topology.is_binding.clone());
-        let failures = FailureSink::new(on_failure);
         let clock = Clock::start();
         let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
         let dirs = settings::data_dirs(&config);
@@ -93,10 +94,14 @@ impl Server {
         let secure_address = ports.secure();
         let seed = random_seed()?;
         let shared = Arc::new(Shared::new(config, clock, rules, seed));
+        let server_id = topology.as_ref().map_or(0, |topology| topology.me.0);
+        let event_file =
+            Arc::new(EventFile::load(&dirs.snap_dir(), server_id, shared.events.clone()));
+        let failures = failure_sink(event_file.clone(), on_failure);
         shared.events.record(
             EventType::Start,
             Level::Info,
-            format_args!("Started version {}; earlier events are not kept", version.full()),
+            format_args!("Started version {}", version.full()),
         );
         let port =
             |address: Option<SocketAddr>| address.map_or(-1, |address| i32::from(address.port()));
@@ -135,6 +140,8 @@ impl Server {
             }
         };
         core.post(Input::SnapshotWanted);
+        // A start that has refused its data leaves the directory as it was.
+        background::spawn_event_writer(event_file.clone())?;
         background::spawn_purge(&shared, &core, files)?;
         background::spawn_path_report(&shared, &clients)?;
         background::spawn_load_reports(&shared, &clients)?;
@@ -155,6 +162,7 @@ impl Server {
             admin,
             handle,
             is_binding,
+            event_file,
             _lock: lock,
         })
     }
@@ -215,7 +223,19 @@ impl Server {
         audit::stopping(&self.shared.config);
         stop_io(&self.shared, &self.clients, self.io);
         self.pipeline.stop();
+        self.event_file.close();
     }
+}
+
+/// Saves the events before a fatal error is reported, because the process then exits.
+fn failure_sink(
+    event_file: Arc<EventFile>,
+    on_failure: impl Fn(Failure) + Send + Sync + 'static,
+) -> FailureSink {
+    FailureSink::new(move |failure| {
+        event_file.close();
+        on_failure(failure);
+    })
 }
 
 /// Rejects a configuration under which no client could authenticate.
