@@ -25,6 +25,12 @@ fn can_read(client: &mut Client, path: &str) -> bool {
     }
 }
 
+#[track_caller]
+fn assert_closed_without_event(client: &mut Client) {
+    assert!(client.events().is_empty());
+    assert!(matches!(client.receive(), Err(testkit::client::Error::Closed)));
+}
+
 fn log_in(site: &Site, credentials: &str) -> Option<Client> {
     let mut client = site.client(Login::Anonymous, Place::Local);
     match client.auth("digest", credentials.as_bytes()) {
@@ -53,8 +59,7 @@ fn changes_reach_open_connections_watches_and_feeds() {
     site.wait_until("alice is known", || can_read(&mut alice, "/app"));
     alice.set_data("/app", b"new", -1).unwrap();
     assert_eq!(alice.events().len(), 1);
-    stranger.wait_closed().unwrap();
-    assert!(stranger.events().is_empty());
+    assert_closed_without_event(&mut stranger);
     let mut stranger = site.client(Login::Anonymous, Place::Remote);
     assert!(!can_read(&mut stranger, "/app"));
     assert_eq!(stranger.delete("/app", -1).unwrap_err().code(), Some(ErrorCode::NoAuth));
@@ -186,7 +191,7 @@ fn no_event_is_lost_while_an_earlier_login_is_checked() {
     let create = request::create(Some("/app"), None, Some(&request::open_acl()), 0);
     root.multi(&[Part::new(OpCode::SetData, add), Part::new(OpCode::Create, create)]).unwrap();
     assert!(can_read(&mut alice, "/app"));
-    impostor.wait_closed().unwrap();
+    assert_closed_without_event(&mut impostor);
     assert_eq!((alice.events().len(), impostor.events().len()), (1, 0));
 }
 
