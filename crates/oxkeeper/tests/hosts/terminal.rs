@@ -1,4 +1,4 @@
-//! `oxkeeper top` in a terminal.
+//! Commands in a terminal.
 
 use super::host::Host;
 
@@ -38,4 +38,30 @@ fn top_fits_the_terminal_and_restores_it() {
     let mut server = host.start("", "");
     server.wait_until(|_| host.serves("127.0.0.1"));
     host.run("for end in key signal; do timeout 100 python3 user.py $end; done");
+}
+
+/// Types a password once the terminal has stopped showing its input.
+const LOGIN: &str = r#"
+import os, pty, termios, time
+child, main = pty.fork()
+if child == 0:
+    os.execv("./oxkeeper", ["oxkeeper", "get", "/bob", "--auth", "digest:bob"])
+while termios.tcgetattr(main)[3] & termios.ECHO:
+    time.sleep(0.01)
+os.write(main, b"typed\n")
+seen = b""
+while b"value" not in seen:
+    seen += os.read(main, 1000)
+assert b"Password:" in seen and b"typed" not in seen, seen
+"#;
+
+#[test]
+fn a_missing_password_is_asked_for() {
+    let Some(host) = Host::new() else { return };
+    host.configure("");
+    host.write("login.py", LOGIN);
+    let mut server = host.start("", "");
+    server.wait_until(|_| host.serves("127.0.0.1"));
+    host.run("./oxkeeper create /bob value --acl auth::r --auth digest:bob:typed");
+    host.run("timeout 100 python3 login.py");
 }

@@ -6,8 +6,9 @@ use clap::{Args, Command, FromArgMatches};
 use ops::{Failure, closest_name};
 
 use super::contexts::Contexts;
-use super::settings::{Settings, variable};
+use super::settings::{Settings, user_without_password, variable};
 use super::{Layer, Source, Target};
+use crate::prompt;
 use crate::values::positive_duration;
 
 #[derive(Debug, Clone, Default, Args)]
@@ -104,6 +105,14 @@ impl TargetArgs {
                 layers.extend(Contexts::load()?.current()?.map(context));
             }
         }
-        Target::new(&layers, self.session_timeout)
+        let mut target = Target::new(&layers, self.session_timeout)?;
+        for login in target.logins.iter_mut().filter(|login| user_without_password(login)) {
+            // The name is not shown: it may be a password that lacks its user. Without an answer,
+            // the name alone is the identity, as in Java.
+            if let Some(password) = prompt::password("Password:")?.filter(|text| !text.is_empty()) {
+                *login += &format!(":{password}");
+            }
+        }
+        Ok(target)
     }
 }

@@ -24,7 +24,7 @@ pub struct Settings {
     /// Admin ports, separated by commas; by default the servers are asked [env: OXKEEPER_ADMIN]
     #[arg(long, global = true, value_name = "URL")]
     pub admin: Option<String>,
-    /// Credentials, such as digest:user:password; may be repeated, but the admin port gets only the first [env: OXKEEPER_AUTH]
+    /// Credentials, such as digest:user:password, or digest:user to be asked; may be repeated, but HTTP requests get only the first [env: OXKEEPER_AUTH]
     #[arg(long, global = true, value_name = "SCHEME:CREDENTIALS")]
     pub auth: Vec<String>,
     /// A file with the password for --auth digest:USER [env: OXKEEPER_PASSWORD_FILE]
@@ -219,6 +219,6 @@ fn read_password(file: &Path) -> Result<String, Failure> {
     Ok(password.to_owned())
 }
 
-fn user_without_password(auth: &str) -> bool {
+pub(super) fn user_without_password(auth: &str) -> bool {
     auth.strip_prefix("digest:").is_some_and(|user| !user.contains(':'))
 }
