@@ -131,6 +131,7 @@ schedules! {
     gray_detection_off
     gray_frozen_follower
     gray_hung_leader
+    gray_java_leader_returns
     gray_last_choice_votes
     gray_leader_dies_in_sync
     gray_needed_last_choice

@@ -197,8 +197,13 @@ impl Leader {
         self.isolated = voters.into_iter().collect();
     }
 
+    /// None is forgotten before this leader is established. The accusations end with the election, and
+    /// Java or an earlier release never says itself that it has given way.
     pub(crate) fn set_last_choices(&mut self, voters: BTreeSet<ServerId>) {
-        self.last_choices = voters;
+        if self.was_established() {
+            self.last_choices.clear();
+        }
+        self.last_choices.extend(voters);
     }
 
     /// Steps down for a last choice with a later history, if no quorum without it has promised long
