@@ -32,7 +32,8 @@ Oxkeeper acts on it. The keys that begin with `oxkeeper.` are additions, which J
 ## How settings are read
 
 - `zoo.cfg` is a [Java properties file](tools.md#file-syntax). If a key occurs twice, the last line
-  counts, with a warning. An unknown key has no effect, and gives a warning too.
+  counts, with a warning. An unknown key has no effect, and gives a warning too, but a
+  [mistyped security setting](security.md#settings-that-prevent-startup) stops the start.
 - A **property** is given as `-Dname=value`, [on the command line or in a variable](tools.md#properties).
 - A setting with a key and a property can be given in either place. The file wins, as in Java.
 - A setting without a property works only in the file. One without a key works only as a property.
@@ -134,6 +135,10 @@ fn row(spec: &KeySpec) -> String {
 fn allowed(spec: &KeySpec) -> String {
     match spec.style {
         _ if spec.stays_on() => "false; anything else is true".to_owned(),
+        Style::Bool | Style::BoolTrue if spec.is_strict_protection() => "strict boolean".to_owned(),
+        Style::ExactWord(word) if spec.is_strict_protection() => {
+            format!("strict boolean; `{word}` in lower case")
+        }
         Style::StrictInt => "strict int".to_owned(),
         Style::StrictLong => "strict long".to_owned(),
         Style::StrictBool => "strict boolean".to_owned(),

@@ -45,6 +45,19 @@ pub enum Error {
         /// Java's sentence if it has one, and what is allowed.
         reason: String,
     },
+    /// A name that nearly is a security setting. Its value is not shown, as it may be a secret.
+    #[error(
+        "{origin}: {key} has no effect, but looks like a security setting. Did you mean {meant}? \
+         Correct it, or remove it"
+    )]
+    Name {
+        /// Where it was set.
+        origin: Origin,
+        /// The name as the operator wrote it.
+        key: String,
+        /// The right name, with its place if that is another.
+        meant: String,
+    },
     /// Keys contradict each other, or a required one is missing.
     #[error("Error processing {path}: {reason}")]
     Whole {
@@ -99,9 +112,20 @@ pub enum Error {
         /// Which directory, why, and what to do.
         reason: String,
     },
+    /// The mistakes in security settings, and what else has kept the configuration from loading.
+    #[error("{}", .0.iter().map(Error::to_string).collect::<Vec<_>>().join(". "))]
+    Several(Vec<Error>),
 }
 
 impl Error {
+    /// The single errors that this one consists of.
+    pub fn parts(&self) -> &[Error] {
+        match self {
+            Self::Several(errors) => errors,
+            _ => std::slice::from_ref(self),
+        }
+    }
+
     /// The code the process should end with.
     pub fn exit_code(&self) -> ExitCode {
         match self {

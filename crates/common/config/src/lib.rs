@@ -2,7 +2,8 @@
 //!
 //! [`Config`] is what the server starts from. [`Config::from_file`] reads a file the way Java does:
 //! explicit keys are strict, every other key becomes a property `zookeeper.<key>`, and properties
-//! are lenient. [`keys`] is the table of all settings. Checks that write to the disk or resolve
+//! are lenient, except those about security.
+//! [`keys`] is the table of all settings. Checks that write to the disk or resolve
 //! host names are in [`preflight`].
 //!
 //! This crate prints and starts nothing: warnings are returned as [`Note`]s, fatal problems as an
@@ -31,6 +32,7 @@ mod origin;
 pub mod preflight;
 mod prometheus;
 mod properties_file;
+mod protection;
 mod quorum_tuning;
 mod sasl_settings;
 pub mod secrets;

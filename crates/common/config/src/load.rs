@@ -6,6 +6,7 @@ use std::{fs, io};
 use net::IpPreference;
 
 use crate::membership::{self, ListReader};
+use crate::protection::{self, Written};
 use crate::secrets::hide_in_text;
 use crate::settings::{self, Settings};
 use crate::static_file::StaticFile;
@@ -36,19 +37,30 @@ impl Config {
     ) -> Result<Self, Error> {
         let mut notes = Vec::new();
         let file = parse(path, bytes, &mut notes)?;
-        let mut properties = properties.clone();
+        let loaded = Self::from_lines(path, &file, properties.clone(), notes);
+        let written = Written::new(Some((path, &file)), properties, loaded.as_ref().ok());
+        let mut config = protection::check(&written, loaded)?;
+        config.file_text = text::decode_keeping_endings(bytes);
+        Ok(config)
+    }
+
+    fn from_lines(
+        path: &Path,
+        file: &Properties,
+        mut properties: SystemProperties,
+        mut notes: Vec<Note>,
+    ) -> Result<Self, Error> {
         note_relative(path, &mut notes);
         notes.extend(file.overwritten().iter().map(|entry| Note::Overwritten {
             key: entry.key.clone(),
             origin: Origin::File { path: path.to_owned(), line: entry.line },
         }));
-        let mut read = StaticFile::read(path, &file, &mut properties, &mut notes)?;
-        let ensemble = ensemble(path, &file, &mut read, &properties, &mut notes)?;
+        let mut read = StaticFile::read(path, file, &mut properties, &mut notes)?;
+        let ensemble = ensemble(path, file, &mut read, &properties, &mut notes)?;
         // These defaults depend on the client ports, which the server list may have set.
         tls_dir::apply(&mut read, &mut properties, &mut notes)?;
         let mut config = Self::assemble(Source::File(path.to_owned()), read, properties, notes)?;
         config.ensemble = Ensemble { tls: config.ensemble.tls, ..ensemble };
-        config.file_text = text::decode_keeping_endings(bytes);
         Ok(config)
     }
 
@@ -124,7 +136,8 @@ impl Config {
     ) -> Result<Self, Error> {
         let mut notes = Vec::new();
         tls_dir::apply(&mut read, &mut properties, &mut notes)?;
-        Self::assemble(source, read, properties, notes)
+        let loaded = Self::assemble(source, read, properties.clone(), notes);
+        protection::check(&Written::new(None, &properties, loaded.as_ref().ok()), loaded)
     }
 
     fn assemble(

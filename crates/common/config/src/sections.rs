@@ -310,30 +310,29 @@ fn sasl_super_users(properties: &SystemProperties) -> Vec<String> {
         .collect()
 }
 
+/// The authentication providers that are built in, by their Java classes.
+pub const PROVIDERS: [(&str, AuthProvider); 6] = [
+    ("org.apache.zookeeper.server.auth.IPAuthenticationProvider", AuthProvider::Ip),
+    ("org.apache.zookeeper.server.auth.DigestAuthenticationProvider", AuthProvider::Digest),
+    ("org.apache.zookeeper.server.auth.SASLAuthenticationProvider", AuthProvider::Sasl),
+    ("org.apache.zookeeper.server.auth.X509AuthenticationProvider", AuthProvider::X509),
+    ("org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider", AuthProvider::Ensemble),
+    ("org.apache.zookeeper.server.auth.KeyAuthenticationProvider", AuthProvider::Key),
+];
+
 /// The schemes of `authProvider.*`. A class without a counterpart is skipped with a
 /// warning, as Java does with one it cannot load.
 fn extra_providers(settings: Settings<'_>, notes: &mut Vec<Note>) -> Vec<AuthProvider> {
-    const PACKAGE: &str = "org.apache.zookeeper.server.auth.";
     let mut providers = BTreeSet::new();
     for (name, property) in settings.0.iter() {
         if !name.starts_with("zookeeper.authProvider.") {
             continue;
         }
         let class = property.value.as_str();
-        let provider = match class.strip_prefix(PACKAGE) {
-            Some("IPAuthenticationProvider") => AuthProvider::Ip,
-            Some("DigestAuthenticationProvider") => AuthProvider::Digest,
-            Some("SASLAuthenticationProvider") => AuthProvider::Sasl,
-            Some("X509AuthenticationProvider") => AuthProvider::X509,
-            Some("EnsembleAuthenticationProvider") => AuthProvider::Ensemble,
-            Some("KeyAuthenticationProvider") => AuthProvider::Key,
-            _ => {
-                notes.push(Note::UnloadableClass {
-                    class: class.to_owned(),
-                    origin: property.origin.clone(),
-                });
-                continue;
-            }
+        let Some((_, provider)) = PROVIDERS.into_iter().find(|(known, _)| *known == class) else {
+            let origin = property.origin.clone();
+            notes.push(Note::UnloadableClass { class: class.to_owned(), origin });
+            continue;
         };
         providers.insert(provider);
     }

@@ -12,6 +12,12 @@ pub fn property(mistyped: &str) -> Option<&'static str> {
     closest(mistyped, keys::all().filter_map(|spec| spec.property))
 }
 
+/// Whether `text` is `name`, apart from case and at most two edits.
+pub fn is_slip(text: &str, name: &str) -> bool {
+    let text: Vec<char> = text.to_lowercase().chars().take(LENGTH_MAX).collect();
+    distance(&text, &name.to_lowercase()) <= 2
+}
+
 fn closest(mistyped: &str, names: impl Iterator<Item = &'static str>) -> Option<&'static str> {
     let wanted: Vec<char> = mistyped.to_lowercase().chars().take(LENGTH_MAX).collect();
     // With more than a third of the letters wrong, it is not a typo.

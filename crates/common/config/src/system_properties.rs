@@ -138,6 +138,10 @@ impl SystemProperties {
         self.jvm.get(name)
     }
 
+    pub(crate) fn jvm_properties(&self) -> impl Iterator<Item = (&str, &Property)> {
+        self.jvm.iter().map(|(name, property)| (name.as_str(), property))
+    }
+
     /// Options that could not be read, and why. They may have asked for authentication or TLS.
     pub fn unreadable_options(&self) -> Option<(&Origin, &str)> {
         self.unreadable.as_ref().map(|(origin, reason)| (origin, reason.as_str()))

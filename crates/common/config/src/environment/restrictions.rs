@@ -1,7 +1,6 @@
 //! The variables that close or restrict access. Each is honoured or stops the start, even if another
 //! variable or a mounted file would win over it.
 
-use std::net::IpAddr;
 use std::path::Path;
 
 use net::is_loopback;
@@ -11,65 +10,14 @@ use super::settings::Entries;
 use super::variables::parse_flag;
 use super::{Variables, files, invalid, shown};
 use crate::keys::{self, Style};
+use crate::protection::table::{Kind, RESTRICTIONS, ip};
 use crate::secrets::hide_in_text;
-use crate::{Error, Origin, SystemProperties, suggest, values};
-
-/// How the values of a key restrict access.
-#[derive(Clone, Copy)]
-enum Kind {
-    /// The values, from the strictest to the most open.
-    Levels(&'static [&'static str]),
-    /// An address to listen on.
-    Address,
-    /// A list of what is allowed.
-    List,
-}
-
-const OFF: Kind = Kind::Levels(&["false", "true"]);
-const ON: Kind = Kind::Levels(&["true", "false"]);
-const CLIENT_AUTH: Kind = Kind::Levels(&["need", "want", "none"]);
-
-const KEYS: &[(&str, Kind)] = &[
-    ("admin.enableServer", OFF),
-    ("admin.serverAddress", Kind::Address),
-    ("admin.snapshot.enabled", OFF),
-    ("admin.restore.enabled", OFF),
-    ("admin.forceHttps", ON),
-    ("admin.needClientAuth", ON),
-    ("oxkeeper.admin.openRoot", OFF),
-    ("oxkeeper.admin.superUserOnly", ON),
-    ("oxkeeper.changeFeed", OFF),
-    ("oxkeeper.console", Kind::Levels(&["off", "read-only", "read-write"])),
-    ("4lw.commands.whitelist", Kind::List),
-    ("clientPortAddress", Kind::Address),
-    ("secureClientPortAddress", Kind::Address),
-    ("metricsProvider.httpHost", Kind::Address),
-    ("quorumListenOnAllIPs", OFF),
-    ("reconfigEnabled", OFF),
-    ("portUnification", OFF),
-    ("client.portUnification", OFF),
-    ("sslQuorum", ON),
-    ("oxkeeper.tls.mode", Kind::Levels(&["require", "prefer", "allow"])),
-    ("ssl.clientAuth", CLIENT_AUTH),
-    ("ssl.quorum.clientAuth", CLIENT_AUTH),
-    ("ssl.hostnameVerification", ON),
-    ("ssl.clientHostnameVerification", ON),
-    ("ssl.quorum.hostnameVerification", ON),
-    ("ssl.quorum.clientHostnameVerification", ON),
-    ("ssl.crl", ON),
-    ("ssl.quorum.crl", ON),
-    ("sessionRequireClientSASLAuth", ON),
-    ("enforce.auth.enabled", ON),
-    ("enforce.auth.schemes", Kind::List),
-    ("quorum.auth.enableSasl", ON),
-    ("quorum.auth.learnerRequireSasl", ON),
-    ("quorum.auth.serverRequireSasl", ON),
-];
+use crate::{Error, Origin, SystemProperties, suggest};
 
 const UNKNOWN: &str = "is unknown and seems to restrict access, so it is not ignored. Correct its \
                        name, or remove it";
 
-/// A value that a variable gives to one of [`KEYS`], other than the most open.
+/// A value that a variable gives to one of [`RESTRICTIONS`], other than the most open.
 pub(super) struct Restriction {
     variable: String,
     key: &'static str,
@@ -80,7 +28,7 @@ pub(super) struct Restriction {
 impl Restriction {
     /// Fails for a value that cannot be read, because it may be meant to close something.
     pub(super) fn new(variable: &str, key: &str, value: &str) -> Result<Option<Self>, Error> {
-        let Some(&(key, kind)) = KEYS.iter().find(|(known, _)| *known == key) else {
+        let Some(&(key, kind)) = RESTRICTIONS.iter().find(|(known, _)| *known == key) else {
             return Ok(None);
         };
         let value = match (kind, parse_flag(value)) {
@@ -89,17 +37,15 @@ impl Restriction {
             (Kind::Levels(levels), Some(false)) if levels.contains(&"off") => "off".to_owned(),
             _ => value.to_owned(),
         };
-        let is_restrictive = match kind {
-            Kind::Levels(_) if value.is_empty() => false,
-            Kind::Levels(levels) if !levels.iter().any(|it| it.eq_ignore_ascii_case(&value)) => {
-                let (value, levels) = (shown(&value), levels.join(", "));
-                let reason = format!("{key} cannot be {value}. Set it to one of {levels}");
-                return Err(invalid(variable, reason));
-            }
-            Kind::Levels(levels) => level(levels, &value) < levels.len() - 1,
-            Kind::Address => !ip(&value).is_some_and(|ip| ip.is_unspecified()),
-            Kind::List => !values::comma_list(&value).iter().any(|item| item == "*"),
-        };
+        if let Kind::Levels(levels) = kind
+            && !value.is_empty()
+            && !levels.iter().any(|it| it.eq_ignore_ascii_case(&value))
+        {
+            let (value, levels) = (shown(&value), levels.join(", "));
+            let reason = format!("{key} cannot be {value}. Set it to one of {levels}");
+            return Err(invalid(variable, reason));
+        }
+        let is_restrictive = kind.restricts(&value);
         Ok(is_restrictive.then(|| Restriction { variable: variable.to_owned(), key, kind, value }))
     }
 
@@ -117,18 +63,7 @@ impl Restriction {
     fn is_kept_by(&self, other: &str) -> bool {
         let is_exact =
             keys::by_key(self.key).is_some_and(|it| matches!(it.style, Style::ExactWord(_)));
-        match self.kind {
-            Kind::Levels(_) if is_exact => other == self.value,
-            Kind::Levels(levels) => level(levels, other) <= level(levels, &self.value),
-            Kind::Address => other == self.value || is_loopback(other),
-            Kind::List => {
-                let allowed = values::comma_list(&self.value);
-                // No whitelist turns srvr off.
-                let is_allowed = |item: &String| allowed.contains(item) || item == "srvr";
-                other == self.value
-                    || (!other.is_empty() && values::comma_list(other).iter().all(is_allowed))
-            }
-        }
+        if is_exact { other == self.value } else { self.kind.is_kept(&self.value, other) }
     }
 
     fn refuse(&self, cause: &str) -> Error {
@@ -278,13 +213,4 @@ fn seems_restrictive(key: &str, value: &str) -> bool {
     has(&["ADMIN", "ANONYMOUS"]) && is_switch && turns_off
         || has(&["ADMIN", "PORT", "BIND", "LISTEN"]) && is_address
         || meant.is_some_and(|meant| !meant.is_default_enough())
-}
-
-/// An unknown value counts as the most open.
-fn level(levels: &[&str], value: &str) -> usize {
-    levels.iter().position(|level| level.eq_ignore_ascii_case(value)).unwrap_or(levels.len() - 1)
-}
-
-fn ip(host: &str) -> Option<IpAddr> {
-    host.trim_matches(['[', ']']).parse().ok()
 }

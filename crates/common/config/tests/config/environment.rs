@@ -424,9 +424,9 @@ fn the_last_entry_of_one_variable_wins() {
 }
 
 #[test]
-fn a_comment_after_false_leaves_the_admin_port_open_and_the_error_says_why() {
+fn a_comment_after_false_stops_the_start_and_the_error_says_why() {
     let root = mounted("admin.enableServer=false # off");
-    assert!(start(&root, &[]).unwrap().0.admin.enabled);
+    assert!(start(&root, &[]).unwrap_err().contains("A comment after a value is part of it"));
     let error = start(&root, &[("ZOO_ADMINSERVER_ENABLED", "false")]).unwrap_err();
     assert!(error.contains("A comment after a value is part of it"), "{error}");
 }

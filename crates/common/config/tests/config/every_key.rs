@@ -55,6 +55,7 @@ fn good_value(spec: &KeySpec) -> String {
         ("audit.impl.class", _) => "org.apache.zookeeper.audit.Slf4jAuditLogger",
         ("DigestAuthenticationProvider.digestAlg", _) => "SHA-256",
         ("dynamicConfigFile", _) => "%/list",
+        ("zookeeper.clientPortAddress", _) => "2181",
         ("electionAlg", _) => "3",
         ("quorum.auth.learnerRequireSasl" | "quorum.auth.serverRequireSasl", _) => "FALSE",
         ("standaloneEnabled", _) => "True",
@@ -186,7 +187,12 @@ fn lenient_properties_fall_back_and_say_so() {
             continue;
         }
         let word = format!("-D{property}=zebra");
-        let config = loaded(Server::new().load_with(&[&word]));
+        let result = Server::new().load_with(&[&word]);
+        if spec.is_strict_protection() {
+            assert!(result.expect_err(&word).to_string().contains("zebra: must be"), "{word}");
+            continue;
+        }
+        let config = loaded(result);
         let noted = config.notes.iter().any(
             |note| matches!(note, Note::DefaultUsed { key, value, .. } | Note::Adjusted { key, value, .. } if *key == property && value == "zebra"),
         );

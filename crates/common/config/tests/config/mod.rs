@@ -5,6 +5,7 @@ mod ensembles;
 mod environment;
 mod every_key;
 mod extensions;
+mod mistyped;
 mod never_panics;
 mod notes;
 mod preflight;

@@ -165,9 +165,9 @@ fn a_warning_about_a_password_does_not_show_it() {
 
 #[test]
 fn a_word_that_java_takes_in_lower_case_only_is_named() {
-    let config = loaded(Server::new().load("admin.enableServer=FALSE"));
-    assert!(config.admin.enabled);
-    assert!(config.warnings()[0].contains("=FALSE is not false in lower case"));
+    let config = loaded(Server::new().load("forceSync=NO"));
+    assert!(config.storage.force_sync);
+    assert!(config.warnings()[0].contains("=NO is not no in lower case"));
 }
 
 #[test]

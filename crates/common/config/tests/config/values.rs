@@ -156,7 +156,7 @@ fn numbers_out_of_range_are_moved_as_java_moves_them() {
 fn exact_word_settings() {
     let config = loaded(Server::new().load("forceSync=no\nskipACL=yes\nadmin.enableServer=false"));
     assert!(!config.storage.force_sync && config.tree.skip_acl && !config.admin.enabled);
-    let config = loaded(Server::new().load("forceSync=NO\nskipACL=true\nadmin.enableServer=False"));
+    let config = loaded(Server::new().load("forceSync=NO\nskipACL=true\nadmin.enableServer=True"));
     assert!(config.storage.force_sync && !config.tree.skip_acl && config.admin.enabled);
 }
 

@@ -1,0 +1,126 @@
+//! Mistakes in security settings: a bad value, or a name that is mistyped or in the wrong place.
+//!
+//! Each stops the start, unless the server is as strict anyway as the line asks for. A value that
+//! cannot be read asks for the strictest.
+
+mod spelling;
+pub mod table;
+mod written;
+
+use self::table::Kind;
+use self::written::Line;
+pub use self::written::Written;
+use crate::keys::{self, KeySpec, Status, Style};
+use crate::{Error, sections, suggest, values};
+
+/// Adds all mistakes to the result of loading, so that one attempt shows them.
+pub fn check<T>(written: &Written, loaded: Result<T, Error>) -> Result<T, Error> {
+    let mistake = |line: &Line| match line.spec {
+        Some(spec) => bad_value(line, spec),
+        None => unread_name(line, written),
+    };
+    let mut errors: Vec<Error> = written.lines().iter().filter_map(mistake).collect();
+    if errors.is_empty() {
+        return loaded;
+    }
+    errors.extend(loaded.err());
+    Err(Error::Several(errors))
+}
+
+impl KeySpec {
+    /// Whether it is a security switch that a bad value would leave open, and so stops the start.
+    pub fn is_strict_protection(&self) -> bool {
+        matches!(Kind::of(self.name()), Some(Kind::Levels(levels)) if read_as(self, "?") != levels[0])
+    }
+}
+
+fn bad_value(line: &Line, spec: &KeySpec) -> Option<Error> {
+    let allowed = match (Kind::of(spec.name())?, spec.style) {
+        // Loading refuses these itself.
+        (_, Style::StrictBool) => return None,
+        _ if spec.name() == "oxkeeper.tls.mode" => return None,
+        (Kind::Levels(levels), style) => {
+            let asked = asked_level(levels, &line.value);
+            if Kind::Levels(levels).is_kept(asked, read_as(spec, &line.value)) {
+                return None;
+            }
+            let case = if matches!(style, Style::ExactWord(_)) { ", in lower case" } else { "" };
+            format!("{}{case}", levels.join(" or "))
+        }
+        _ if spec.name() == "authProvider.*" => mistyped_provider(&line.value)?,
+        _ => return None,
+    };
+    let mut reason = format!("must be {allowed}; a security setting is never guessed");
+    if line.value.contains('#') {
+        reason += ". A comment after a value is part of it; put it on its own line";
+    }
+    Some(Error::Value {
+        origin: line.origin.clone(),
+        key: line.name.clone(),
+        value: line.value.clone(),
+        reason,
+    })
+}
+
+fn asked_level(levels: &[&'static str], value: &str) -> &'static str {
+    levels.iter().find(|level| level.eq_ignore_ascii_case(value)).unwrap_or(&levels[0])
+}
+
+/// The value that the server acts on if a setting has this text.
+fn read_as<'a>(spec: &KeySpec, text: &'a str) -> &'a str {
+    let Some(Kind::Levels(levels)) = Kind::of(spec.name()) else { return text };
+    let fails_closed = spec.stays_on()
+        || matches!(spec.name(), "oxkeeper.console" | "oxkeeper.admin.superUserOnly");
+    match spec.style {
+        _ if fails_closed => asked_level(levels, text.trim()),
+        Style::ExactWord(word) if text != word => spec.default,
+        Style::Bool | Style::BoolTrue if !values::lenient_bool(text) => "false",
+        Style::OneOf(_) if text.is_empty() => spec.default,
+        _ => text,
+    }
+}
+
+/// The built-in class that `value` nearly is. Any other class is a site's plug-in.
+fn mistyped_provider(value: &str) -> Option<String> {
+    let classes = sections::PROVIDERS.map(|(class, _)| class);
+    let bare = value.split_whitespace().next()?.trim_matches(['"', '\'']);
+    let meant = classes.into_iter().find(|class| suggest::is_slip(bare, class))?;
+    (!classes.contains(&value)).then(|| meant.to_owned())
+}
+
+fn unread_name(line: &Line, written: &Written) -> Option<Error> {
+    let mut meant = if line.is_in_file() {
+        spelling::of_key(&line.name)
+    } else {
+        spelling::of_flag(&line.name)
+    }?;
+    // Without the folder, no mode protects anything.
+    let folder = keys::by_key("oxkeeper.tls.dir")?;
+    if meant.name() == "oxkeeper.tls.mode" && written.values_of(folder) == [folder.default] {
+        meant = folder;
+    }
+    // Widely copied flags name settings of the quorum ports, which a single server does not open.
+    if meant.status == Status::Member && !line.is_in_file() && !written.has_server_list() {
+        return None;
+    }
+    let kind = Kind::of(meant.name())?;
+    let asked = match kind {
+        Kind::Levels(levels) => asked_level(levels, &line.value),
+        // Such a value shows that another setting was meant.
+        Kind::Address if line.value.parse::<u16>().is_ok() => return None,
+        _ if values::strict_bool(&line.value).is_some() && !line.name.contains("oxkeeper") => {
+            return None;
+        }
+        _ => &line.value,
+    };
+    let is_kept = |text: &&str| kind.is_kept(asked, read_as(meant, text));
+    if !kind.restricts(asked) || written.values_of(meant).iter().any(is_kept) {
+        return None;
+    }
+    let right = match (meant.key, meant.property) {
+        (Some(key), _) if line.is_in_file() => key.to_owned(),
+        (_, Some(property)) => format!("-D{property} in SERVER_JVMFLAGS"),
+        (_, None) => format!("{} in the configuration file", meant.name()),
+    };
+    Some(Error::Name { origin: line.origin.clone(), key: line.name.clone(), meant: right })
+}

@@ -1,0 +1,98 @@
+//! The lines of the file and the `-D` flags as one list, also of a configuration that does not load.
+
+use std::path::Path;
+
+use crate::keys::{self, KeySpec};
+use crate::{Config, Origin, Properties, SystemProperties, values};
+
+/// A line of the file, or a flag.
+pub struct Line {
+    pub name: String,
+    pub value: String,
+    pub origin: Origin,
+    /// The setting that it sets; `None` if the server does not read this name in this place.
+    pub spec: Option<&'static KeySpec>,
+}
+
+/// What the operator has written, without the flags that the file overrides.
+pub struct Written {
+    lines: Vec<Line>,
+    /// The defaults that follow from other settings, by their keys.
+    implied: Vec<(&'static str, String)>,
+}
+
+impl Line {
+    pub fn is_in_file(&self) -> bool {
+        matches!(self.origin, Origin::File { .. })
+    }
+}
+
+impl Written {
+    pub fn new(
+        file: Option<(&Path, &Properties)>,
+        flags: &SystemProperties,
+        loaded: Option<&Config>,
+    ) -> Self {
+        let mut lines = file.map(|(path, file)| lines_of(path, file)).unwrap_or_default();
+        for (name, flag) in flags.iter().chain(flags.jvm_properties()) {
+            let key = name.strip_prefix("zookeeper.").unwrap_or(name);
+            // Only Java's test controller reads zookeeper.clientPortAddress.
+            let spec = keys::by_property(name).filter(|_| key != "clientPortAddress");
+            let overrides =
+                |line: &Line| line.is_in_file() && line.spec == spec && line.name == key;
+            if !lines.iter().any(overrides) {
+                let origin = flag.origin.clone();
+                lines.push(Line { name: name.to_owned(), value: flag.value.clone(), origin, spec });
+            }
+        }
+        Written { lines, implied: loaded.map(implied).unwrap_or_default() }
+    }
+
+    pub fn lines(&self) -> &[Line] {
+        &self.lines
+    }
+
+    /// The value of a setting, or its default. A name with a free ending may have several.
+    pub fn values_of(&self, spec: &KeySpec) -> Vec<&str> {
+        let lines = self.lines.iter().filter(|line| line.spec == Some(spec));
+        let implied = self.implied.iter().filter(|(key, _)| *key == spec.name());
+        let values: Vec<&str> =
+            lines.map(|line| &*line.value).chain(implied.map(|(_, value)| &**value)).collect();
+        if values.is_empty() { vec![spec.default] } else { values }
+    }
+
+    pub fn has_server_list(&self) -> bool {
+        let mut names = self.lines.iter().filter_map(|line| line.spec?.key);
+        names.any(|name| matches!(name, "server.N" | "dynamicConfigFile"))
+    }
+}
+
+fn lines_of(path: &Path, file: &Properties) -> Vec<Line> {
+    let lines = file.iter().map(|entry| {
+        let key = values::trim(&entry.key);
+        Line {
+            name: key.to_owned(),
+            value: values::trim(&entry.value).to_owned(),
+            origin: Origin::File { path: path.to_owned(), line: entry.line },
+            // That pattern would cover every mistyped key of the provider.
+            spec: keys::by_key(key).filter(|spec| spec.key != Some("metricsProvider.*")),
+        }
+    });
+    lines.collect()
+}
+
+fn implied(config: &Config) -> Vec<(&'static str, String)> {
+    let tls = &config.ensemble.tls;
+    let mut implied = vec![
+        ("sslQuorum", tls.enabled.to_string()),
+        ("portUnification", tls.port_unification.to_string()),
+        ("sslQuorumReloadCertFiles", tls.reload_cert_files.to_string()),
+        ("oxkeeper.console", config.admin.console.mode.name().to_owned()),
+    ];
+    for (name, property) in config.properties.iter() {
+        if let Some(spec) = keys::by_property(name).filter(|_| property.origin == Origin::BuiltIn) {
+            implied.push((spec.name(), property.value.clone()));
+        }
+    }
+    implied
+}

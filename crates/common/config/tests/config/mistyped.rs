@@ -1,0 +1,113 @@
+//! A mistake in a security setting stops the start, unless no protection is lost by it.
+
+use super::common::{Server, loaded};
+
+const SASL: &str = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
+
+#[test]
+fn a_bad_value_is_refused_as_a_line_and_as_a_flag() {
+    for line in [
+        "sessionRequireClientSASLAuth=yes",
+        "sessionRequireClientSASLAuth=true # since the audit",
+        "sessionRequireClientSASLAuth=",
+        "enforce.auth.enabled=\"true\"",
+        "admin.enableServer=False",
+        "admin.forceHttps=1",
+        "audit.enable=on",
+        "ssl.crl=ture",
+        "ssl.clientAuth=required",
+        "authProvider.1=org.apache.zookeeper.server.auth.SaslAuthenticationProvider",
+    ] {
+        let server = Server::new();
+        for result in [server.load(line), server.load_with(&[&format!("-Dzookeeper.{line}")])] {
+            let error = result.expect_err(line).to_string();
+            assert!(error.contains(&format!("{line}: must be")), "{error}");
+        }
+    }
+}
+
+#[test]
+fn a_name_without_effect_is_refused_with_the_right_one() {
+    for (line, meant) in [
+        ("sessionRequireClientSaslAuth=true", "sessionRequireClientSASLAuth"),
+        ("requireClientSASLAuth=yes", "sessionRequireClientSASLAuth"),
+        ("enforce.auth.enable=true", "enforce.auth.enabled"),
+        ("oxkeeper.tls.directory=/tls", "oxkeeper.tls.dir"),
+        ("oxkeeper.tls.certificates=/tls", "oxkeeper.tls.dir"),
+        ("zookeeper.oxkeeper.tls.dir=/tls", "oxkeeper.tls.dir"),
+        ("oxkeeper.tls.folder=/tls", "oxkeeper.tls.dir"),
+        ("tls.dir=/tls", "oxkeeper.tls.dir"),
+        ("quorum.ssl.enabled=true", "sslQuorum"),
+        ("clientSecurePort=2281", "secureClientPort"),
+        ("admin.enabled=false", "admin.enableServer"),
+        ("ssl.ciphers=TLS_AES_256_GCM_SHA384", "ssl.ciphersuites"),
+        ("ssl.cipherSuites=TLS_AES_256_GCM_SHA384", "ssl.ciphersuites"),
+        ("metricsProvider.httpsport=7001", "metricsProvider.httpsPort"),
+        ("authprovider.kerberos=a.B", "authProvider.*"),
+        ("java.security.auth.login.config=/jaas", "-Djava.security.auth.login.config"),
+        ("oxkeeper.tls.dir=/tls\noxkeeper.tls.mode=prefer\nportUnificaton=false", "portUnif"),
+        ("-Doxkeeper.tls.dir=/tls", "-Dzookeeper.oxkeeper.tls.dir"),
+        ("-DsessionRequireClientSASLAuth=true", "-Dzookeeper.sessionRequire"),
+        ("-Dzookeper.audit.enable=true", "-Dzookeeper.audit.enable"),
+        ("-Djava.security.auth.login.conf=/jaas", "-Djava.security.auth.login.config"),
+        ("-Dzookeeper.sslQuorum=true", "sslQuorum in the configuration file"),
+        ("-Dzookeeper.clientPortAddress=10.0.0.1", "clientPortAddress in the configuration"),
+    ] {
+        let result = if line.starts_with("-D") {
+            Server::new().load_raw("dataDir=%\nserver.1=zk1:2888:3888", &[line])
+        } else {
+            Server::new().load(line)
+        };
+        let error = result.expect_err(line).to_string();
+        assert!(error.contains(&format!("Did you mean {meant}")), "{error}");
+    }
+}
+
+#[test]
+fn what_guides_recommend_and_costs_no_protection_starts() {
+    let lines = [
+        "dataDir=%",
+        &format!("authProvider.sasl={SASL}"),
+        &format!("zookeeper.authProvider.1={SASL}"),
+        "authProvider.2=com.example.SASLAuthenticationProvider",
+        "requireClientAuthScheme=sasl",
+        "jaasLoginRenew=3600000",
+        "zookeeper.sasl.client=true",
+        "zookeeper.set.acl=true",
+        "zookeeper.allowSaslFailedClients=false",
+        "quorum.auth.learner.loginContext=QuorumLearner",
+        "quorum.auth.server.loginContext=QuorumServer",
+        "skipACL=false",
+        "admin.enableServer=True",
+        "admin.snapshot.enabled=no",
+        "admin.port=8081",
+        "audit.enable=true",
+        "ssl.client.enable=true",
+        "ssl.enabled=true",
+        "ssl.key.password=secret",
+        "ssl.clientAuth=",
+        "metricsProvider.port=7000",
+        "clientPortBindAddress=0.0.0.0",
+    ];
+    let flags = [
+        "-Dzookeeper.audit.enable=overridden",
+        "-Dzookeeper.client.secure=true",
+        "-Dzookeeper.reconfigEnabled=true",
+        "-Dquorum.auth.enableSasl=true",
+        "-Djavax.net.ssl.keyStore=/jmx.jks",
+        "-Djava.security.krb5.debug=true",
+        "-Doxkeeper.diagnose=false",
+        "-Doxkeeper.jps=false",
+        "-Dhttps.protocols=TLSv1.2",
+    ];
+    loaded(Server::new().load_raw(&lines.join("\n"), &flags));
+    loaded(Server::new().load("oxkeeper.tls.dir=/tls\nzookeeper.sslQuorum=true"));
+}
+
+#[test]
+fn all_mistakes_are_named_at_once_and_without_secrets() {
+    let lines = "audit.enable=yes\nssl.keystore=hunter2\nsslQuorum=on";
+    let error = Server::new().load(lines).unwrap_err();
+    assert_eq!(error.parts().len(), 3, "{error}");
+    assert!(!error.to_string().contains("hunter2"), "{error}");
+}
