@@ -47,6 +47,13 @@ impl CertificateNames {
         self.https_hosts().iter().any(|pattern| is_host(pattern, host))
     }
 
+    /// Whether some host or address is in both.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.https_hosts().iter().any(|host| other.has_host(host))
+            || other.https_hosts().iter().any(|host| self.has_host(host))
+            || self.addresses.iter().any(|address| other.has_address(*address))
+    }
+
     pub fn has_address(&self, address: IpAddr) -> bool {
         self.addresses.contains(&address.to_canonical())
     }

@@ -11,7 +11,7 @@ use tracing::warn;
 
 use crate::key_manager::KeyManager;
 use crate::pkix::{Refusal, Use, Validator};
-use crate::{Error, ReloadError, Reloadable, Settings, StoreFile, hostname};
+use crate::{Error, ReloadError, Reloadable, ServerKeys, Settings, StoreFile, hostname};
 
 /// Builds a client's TLS configuration from the trust store and the optional key store. Each
 /// handshake uses the stores as they are then; if they have become unusable, it logs a warning and
@@ -46,10 +46,28 @@ fn build(
     settings: &Settings,
     report: Option<fn(&ReloadError)>,
 ) -> Result<Arc<ClientConfig>, Error> {
-    let path = trust_store(settings)?.path.display().to_string();
     let own = settings.clone();
     let stores = Reloadable::new(settings.files(), move || Stores::load(&own))?;
-    let side = Arc::new(ClientSide { stores, report, checks_names: settings.checks_server_names });
+    config_of(settings, ClientSide { stores, report, checks_names: settings.checks_server_names })
+}
+
+impl ServerKeys {
+    /// The same keys and authorities, for connecting to other servers. Host names are left to
+    /// [`crate::QuorumHostCheck`], which needs the peer's address.
+    ///
+    /// # Errors
+    /// As [`client_config`].
+    pub fn connecting(&self, settings: &Settings) -> Result<Arc<ClientConfig>, Error> {
+        let validator = self.validator.clone().ok_or_else(|| no_trust_store(settings))?;
+        let stores = Stores { validator, keys: Some(self.key_manager.clone()) };
+        let stores = Reloadable::new(Vec::new(), move || Ok::<_, Error>(stores.clone()))?;
+        config_of(settings, ClientSide { stores, report: None, checks_names: false })
+    }
+}
+
+fn config_of(settings: &Settings, side: ClientSide) -> Result<Arc<ClientConfig>, Error> {
+    let path = trust_store(settings)?.path.display().to_string();
+    let side = Arc::new(side);
     let mut config = ClientConfig::builder_with_provider(settings.suites.provider())
         .with_protocol_versions(&settings.versions.0)
         .map_err(|source| Error::Refused { path, source })?
@@ -61,22 +79,26 @@ fn build(
     Ok(Arc::new(config))
 }
 
-fn trust_store(settings: &Settings) -> Result<&StoreFile, Error> {
-    let prefix = settings.family.prefix();
+pub(crate) fn trust_store(settings: &Settings) -> Result<&StoreFile, Error> {
     let store = settings.trust_store.as_ref().or(settings.default_trust_store.as_ref());
-    store.ok_or_else(|| Error::NoClientTrustStore(format!("{prefix}trustStore.location")))
+    store.ok_or_else(|| no_trust_store(settings))
 }
 
+fn no_trust_store(settings: &Settings) -> Error {
+    Error::NoClientTrustStore(format!("{}trustStore.location", settings.family.prefix()))
+}
+
+#[derive(Clone)]
 struct Stores {
-    validator: Validator,
-    keys: Option<KeyManager>,
+    validator: Arc<Validator>,
+    keys: Option<Arc<KeyManager>>,
 }
 
 impl Stores {
     fn load(settings: &Settings) -> Result<Self, Error> {
         let validator = trust_store(settings)?.validator(settings)?;
         let keys = settings.key_store.as_ref().map(|store| KeyManager::load(store, settings));
-        Ok(Stores { validator, keys: keys.transpose()? })
+        Ok(Stores { validator: Arc::new(validator), keys: keys.transpose()?.map(Arc::new) })
     }
 }
 

@@ -1,5 +1,7 @@
 //! Verification of client certificates.
 
+use std::sync::Arc;
+
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
@@ -10,13 +12,13 @@ use crate::pkix::{Use, Validator};
 /// Verifies client certificates against a trust store.
 #[derive(Debug)]
 pub struct ClientVerifier {
-    validator: Validator,
+    validator: Arc<Validator>,
     subjects: Vec<DistinguishedName>,
     is_optional: bool,
 }
 
 impl ClientVerifier {
-    pub fn new(validator: Validator, is_optional: bool) -> Self {
+    pub fn new(validator: Arc<Validator>, is_optional: bool) -> Self {
         ClientVerifier { subjects: validator.subjects(), validator, is_optional }
     }
 }

@@ -84,6 +84,20 @@ pub enum Problem {
     /// The key does not match the certificate.
     #[error("its private key does not match its first certificate; put the leaf certificate first")]
     KeyMismatch,
+    /// A key in a file of its own has no setting for a password.
+    #[error("the key is encrypted; decrypt it with openssl pkey -in FILE -out NEW_FILE")]
+    EncryptedKeyFile,
+    /// The key's own file is empty, binary or UTF-16, or has something else.
+    #[error(
+        "there is no private key in it; it must be PEM in ASCII, from BEGIN to END PRIVATE KEY"
+    )]
+    NoKeyInKeyFile,
+    /// The key's own file does not belong to this certificate file.
+    #[error(
+        "the private key does not match the first certificate of {0}; use the key that it was \
+         issued for, and put the leaf certificate first"
+    )]
+    OtherKeyFile(String),
     /// No client would accept it from a server.
     #[error(
         "it is a client's certificate, without the usage serverAuth; name this server's folder, or \

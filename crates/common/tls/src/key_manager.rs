@@ -56,6 +56,10 @@ impl KeyManager {
         }
     }
 
+    pub fn keys(&self) -> &[Arc<CertifiedKey>] {
+        &self.keys
+    }
+
     /// The certificate of each key.
     pub fn certificates(&self) -> Vec<CertificateDer<'static>> {
         self.keys.iter().filter_map(|key| key.cert.first().cloned()).collect()
@@ -126,18 +130,18 @@ fn load_key(
     settings: &Settings,
 ) -> Result<Arc<CertifiedKey>, Error> {
     let key = match ShortRsaKey::parse(&key) {
-        Some(_) if !settings.allows_legacy => return Err(store.error(Problem::LegacyKey)),
+        Some(_) if !settings.allows_legacy => return Err(store.key_error(Problem::LegacyKey)),
         Some(short) => Arc::new(short),
         None => {
             let loaded = settings.suites.provider().key_provider.load_private_key(key);
-            let path = store.path.display().to_string();
+            let path = store.key_path.as_ref().unwrap_or(&store.path).display().to_string();
             loaded.map_err(|source| Error::Refused { path, source })?
         }
     };
     let certified = CertifiedKey::new(chain, key);
     let own = leaf(&certified).ok_or_else(|| store.error(Problem::NoCertificate))?;
     if certified.key.public_key().is_some_and(|key| *key != *own.key()) {
-        return Err(store.error(Problem::KeyMismatch));
+        return Err(store.key_error(Problem::KeyMismatch));
     }
     Ok(Arc::new(certified))
 }

@@ -9,7 +9,7 @@
 //! | [`server_config`], [`client_config`] | build the `rustls` configurations |
 //! | [`Validator`] | validates certificate chains as Java's PKIX validator does |
 //! | [`QuorumHostCheck`] | verifies host names between servers |
-//! | [`Reloadable`] | loads renewed files, and keeps the old keys if they are broken |
+//! | [`Reloadable`] | loads renewed files, and keeps the old keys if they are broken or peers would refuse them |
 //! | [`subject`] | formats a certificate's subject for ACLs |
 //! | [`CertProbe`] | reads a server's certificate without trusting it |
 
@@ -27,6 +27,7 @@ mod pkix;
 mod protocol;
 mod quorum_hosts;
 mod reload;
+mod renewal;
 mod server;
 mod settings;
 mod short_rsa_key;
@@ -42,6 +43,7 @@ pub use hostname::ClientHostnameCheck;
 pub use pkix::{Refusal, Use, Validator};
 pub use quorum_hosts::{HostMismatch, QuorumHostCheck, Resolver};
 pub use reload::{ReloadError, Reloadable};
+pub use renewal::{OwnHostCheck, quorum_refusal};
 pub use rustls;
 pub use server::{ServerKeys, server_config, server_keys};
 pub use settings::{ClientAuth, Family, Settings};

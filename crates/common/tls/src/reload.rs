@@ -11,15 +11,31 @@ use thiserror::Error;
 use crate::store::is_truncated_pem;
 
 type Load<T> = dyn Fn() -> Result<T, String> + Send + Sync;
+/// Compares the value in use with a new one.
+type Review<T> = dyn Fn(&T, &T) -> Result<(), Objection<T>> + Send + Sync;
+
+/// Why a value that has loaded is not to be used.
+pub(crate) struct Objection<T> {
+    pub reason: String,
+    /// The value in use with the harmless part of the change.
+    pub instead: Option<T>,
+}
 
 /// A value that is loaded again when the content of its files has changed. Modification times are
 /// no guide: copies and archives preserve them.
 pub struct Reloadable<T> {
     paths: Vec<PathBuf>,
     load: Box<Load<T>>,
-    /// The files as they were at the last attempt, so that each failure is reported once.
-    seen: Mutex<Vec<Option<Fingerprint>>>,
+    review: Box<Review<T>>,
+    last: Mutex<Attempt<T>>,
     current: RwLock<Arc<T>>,
+}
+
+/// The last attempt to load, so that each failure is reported once.
+struct Attempt<T> {
+    files: Vec<Option<Fingerprint>>,
+    /// It is reviewed again, because the clock or a name server may have been the cause.
+    refused: Option<T>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -49,10 +65,18 @@ impl<T> Reloadable<T> {
         paths: Vec<PathBuf>,
         load: impl Fn() -> Result<T, E> + Send + Sync + 'static,
     ) -> Result<Self, E> {
-        let seen = Mutex::new(fingerprints(&paths));
+        let last = Mutex::new(Attempt { files: fingerprints(&paths), refused: None });
         let current = RwLock::new(Arc::new(load()?));
         let load = Box::new(move || load().map_err(|error| error.to_string()));
-        Ok(Reloadable { paths, load, seen, current })
+        Ok(Reloadable { paths, load, review: Box::new(|_, _| Ok(())), last, current })
+    }
+
+    /// Makes each later value pass `review` before it is used.
+    pub(crate) fn reviewed_by(
+        self,
+        review: impl Fn(&T, &T) -> Result<(), Objection<T>> + Send + Sync + 'static,
+    ) -> Self {
+        Reloadable { review: Box::new(review), ..self }
     }
 
     /// The value of the last successful load. It never waits for a file.
@@ -63,12 +87,15 @@ impl<T> Reloadable<T> {
     /// Reads the files, and returns whether a new value was loaded.
     ///
     /// # Errors
-    /// Once for each change that cannot be loaded. The value stays as it is.
+    /// Once for each change that cannot be loaded, or that the review refuses in whole or in part.
     pub fn refresh(&self) -> Result<bool, ReloadError> {
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let before = fingerprints(&self.paths);
-        if before == *seen {
-            return Ok(false);
+        if before == last.files {
+            let passed = last.refused.take_if(|new| (self.review)(&self.current(), new).is_ok());
+            let Some(passed) = passed else { return Ok(false) };
+            self.set(passed);
+            return Ok(true);
         }
         // The loader would skip the unfinished section, and with it a CA or an intermediate.
         let truncated = self
@@ -86,10 +113,21 @@ impl<T> Reloadable<T> {
         if fingerprints(&self.paths) != before {
             return Ok(false);
         }
-        *seen = before;
-        let loaded = Arc::new(loaded.map_err(ReloadError)?);
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = loaded;
-        Ok(true)
+        *last = Attempt { files: before, refused: None };
+        let loaded = loaded.map_err(ReloadError)?;
+        let Err(objection) = (self.review)(&self.current(), &loaded) else {
+            self.set(loaded);
+            return Ok(true);
+        };
+        last.refused = Some(loaded);
+        if let Some(instead) = objection.instead {
+            self.set(instead);
+        }
+        Err(ReloadError(objection.reason))
+    }
+
+    fn set(&self, value: T) {
+        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(value);
     }
 }
 

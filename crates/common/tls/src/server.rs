@@ -1,3 +1,5 @@
+//! A listener's TLS configuration.
+
 use std::sync::Arc;
 
 use rustls::ServerConfig;
@@ -6,7 +8,10 @@ use rustls::server::WebPkiClientVerifier;
 
 use crate::client_verifier::ClientVerifier;
 use crate::key_manager::KeyManager;
-use crate::{ClientAuth, Error, Problem, Reloadable, Settings, folder};
+use crate::renewal::{OwnHostCheck, Peers};
+use crate::{
+    ClientAuth, Error, Problem, Reloadable, Settings, StoreFile, Validator, client, folder,
+};
 
 /// A listener's TLS configuration, and what it presents.
 #[derive(Debug)]
@@ -17,15 +22,76 @@ pub struct ServerKeys {
     pub certificates: Vec<CertificateDer<'static>>,
     /// When the presented chain expires, in seconds since 1970.
     pub expiry_s: i64,
+    pub(crate) key_manager: Arc<KeyManager>,
+    /// `None` if the port has no use for a trust store.
+    pub(crate) validator: Option<Arc<Validator>>,
 }
 
 impl ServerKeys {
-    /// Loads the keys so that they can follow their files.
+    /// Loads the keys so that they can follow their files, except to a certificate that clients
+    /// would refuse.
     ///
     /// # Errors
     /// As [`server_keys`].
     pub fn reloadable(settings: Settings) -> Result<Reloadable<Self>, Error> {
-        Reloadable::new(settings.files(), move || server_keys(&settings))
+        let peers = Peers::clients(settings.clone());
+        let keys = Reloadable::new(settings.files(), move || server_keys(&settings))?;
+        Ok(keys.reviewed_by(move |old, new| peers.review(old, new)))
+    }
+
+    /// As [`Self::reloadable`], for the quorum ports, whose peers are the other servers.
+    ///
+    /// # Errors
+    /// As [`Self::for_quorum`].
+    pub fn reloadable_for_quorum(
+        settings: Settings,
+        own_host: Arc<OwnHostCheck>,
+    ) -> Result<Reloadable<Self>, Error> {
+        let peers = Peers::servers(settings.clone(), own_host);
+        let keys = Reloadable::new(settings.files(), move || Self::for_quorum(&settings))?;
+        Ok(keys.reviewed_by(move |old, new| peers.review(old, new)))
+    }
+
+    /// A member also connects to others, so it needs the trust store whatever `clientAuth` says.
+    ///
+    /// # Errors
+    /// As [`server_keys`].
+    pub fn for_quorum(settings: &Settings) -> Result<Self, Error> {
+        let mut keys = server_keys(settings)?;
+        if keys.validator.is_none() {
+            keys.validator = Some(Arc::new(client::trust_store(settings)?.validator(settings)?));
+        }
+        Ok(keys)
+    }
+
+    pub(crate) fn new(
+        settings: &Settings,
+        key_manager: Arc<KeyManager>,
+        validator: Option<Arc<Validator>>,
+    ) -> Result<Self, Error> {
+        let verifier = match (settings.client_auth, &validator) {
+            (ClientAuth::None, _) => WebPkiClientVerifier::no_client_auth(),
+            (_, None) => {
+                let prefix = settings.family.prefix();
+                return Err(Error::NoTrustStore(format!("{prefix}trustStore.location")));
+            }
+            (auth, Some(validator)) => {
+                Arc::new(ClientVerifier::new(validator.clone(), auth == ClientAuth::Want))
+            }
+        };
+        let path = key_store(settings)?.path.display().to_string();
+        let config = ServerConfig::builder_with_provider(settings.suites.provider())
+            .with_protocol_versions(&settings.versions.0)
+            .map_err(|source| Error::Refused { path, source })?
+            .with_client_cert_verifier(verifier)
+            .with_cert_resolver(key_manager.clone());
+        Ok(ServerKeys {
+            config: Arc::new(config),
+            certificates: key_manager.certificates(),
+            expiry_s: key_manager.expiry_s(),
+            key_manager,
+            validator,
+        })
     }
 }
 
@@ -42,31 +108,26 @@ pub fn server_config(settings: &Settings) -> Result<Arc<ServerConfig>, Error> {
 /// # Errors
 /// [`Error`], one variant per cause.
 pub fn server_keys(settings: &Settings) -> Result<ServerKeys, Error> {
-    let prefix = settings.family.prefix();
-    let key_store = settings.key_store.as_ref();
-    let key_store =
-        key_store.ok_or_else(|| Error::NoKeyStore(format!("{prefix}keyStore.location")))?;
-    let provider = settings.suites.provider();
+    let key_store = key_store(settings)?;
     let key_manager = Arc::new(KeyManager::load(key_store, settings)?);
-    let (certificates, expiry_s) = (key_manager.certificates(), key_manager.expiry_s());
     // Java starts with any key store, so only a folder is checked.
-    if key_store.name == folder::SETTING && certificates.iter().any(is_only_for_clients) {
+    if key_store.name == folder::SETTING
+        && key_manager.certificates().iter().any(is_only_for_clients)
+    {
         return Err(key_store.error(Problem::ClientCertificate));
     }
-    let verifier = match (settings.client_auth, &settings.trust_store) {
-        (ClientAuth::None, _) => WebPkiClientVerifier::no_client_auth(),
-        (_, None) => return Err(Error::NoTrustStore(format!("{prefix}trustStore.location"))),
-        (auth, Some(store)) => {
-            Arc::new(ClientVerifier::new(store.validator(settings)?, auth == ClientAuth::Want))
-        }
+    let validator = match &settings.trust_store {
+        Some(store) if settings.client_auth != ClientAuth::None => Some(store.validator(settings)?),
+        // Only to check a renewal with.
+        Some(store) if store.name == folder::SETTING => store.validator(settings).ok(),
+        _ => None,
     };
-    let refused = |source| Error::Refused { path: key_store.path.display().to_string(), source };
-    let config = ServerConfig::builder_with_provider(provider)
-        .with_protocol_versions(&settings.versions.0)
-        .map_err(refused)?
-        .with_client_cert_verifier(verifier)
-        .with_cert_resolver(key_manager);
-    Ok(ServerKeys { config: Arc::new(config), certificates, expiry_s })
+    ServerKeys::new(settings, key_manager, validator.map(Arc::new))
+}
+
+fn key_store(settings: &Settings) -> Result<&StoreFile, Error> {
+    let missing = || Error::NoKeyStore(format!("{}keyStore.location", settings.family.prefix()));
+    settings.key_store.as_ref().ok_or_else(missing)
 }
 
 fn is_only_for_clients(certificate: &CertificateDer<'_>) -> bool {

@@ -125,7 +125,35 @@ impl StoreFile {
     }
 
     pub(crate) fn identities(&self) -> Result<Vec<Identity>, Error> {
-        self.read_with(StoreKind::identities)
+        match &self.key_path {
+            Some(key_path) => Ok(vec![self.identity_of_two_files(key_path)?]),
+            None => self.read_with(StoreKind::identities),
+        }
+    }
+
+    /// They are read as one text, so either may have the key and the chain.
+    fn identity_of_two_files(&self, key_path: &Path) -> Result<Identity, Error> {
+        let mut bytes = read_file(&self.path).map_err(|problem| self.error(problem))?;
+        bytes.push(b'\n');
+        bytes.extend(read_file(key_path).map_err(|problem| self.key_error(problem))?);
+        let key = self.password.text().and_then(|password| pem::private_key(&bytes, &password));
+        let key = key.map_err(|problem| self.key_error(problem))?;
+        Ok(Identity { key, chain: pem::chain(&bytes).map_err(|problem| self.error(problem))? })
+    }
+
+    /// An error about the private key, which names the file that has it.
+    pub(crate) fn key_error(&self, problem: Problem) -> Error {
+        let Some(path) = self.key_path.clone() else { return self.error(problem) };
+        let problem = match problem {
+            Problem::WrongPassword | Problem::OldEncryption | Problem::Algorithm(_) => {
+                Problem::EncryptedKeyFile
+            }
+            Problem::NoKey => Problem::NoKeyInKeyFile,
+            Problem::KeyMismatch => Problem::OtherKeyFile(self.path.display().to_string()),
+            other => other,
+        };
+        let name = self.name.replace("--cert", "--key");
+        StoreFile { name, path, ..self.clone() }.error(problem)
     }
 
     /// Whether one of its files is a named pipe. Only the server may read that: another reader
@@ -190,12 +218,8 @@ impl StoreFile {
         &self,
         read: impl Fn(StoreKind, &[u8], &str) -> Result<T, Problem>,
     ) -> Result<T, Error> {
-        let result = read_file(&self.path).and_then(|mut bytes| {
+        let result = read_file(&self.path).and_then(|bytes| {
             let (kind, password) = (self.kind(&bytes)?, self.password.text()?);
-            if let Some(key) = &self.key_path {
-                bytes.push(b'\n');
-                bytes.extend(read_file(key)?);
-            }
             // An editor on Windows adds a byte order mark and a carriage return to a password file.
             let tidied = password.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
             match read(kind, &bytes, &password) {

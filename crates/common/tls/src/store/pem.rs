@@ -2,7 +2,9 @@
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use rustls::pki_types::{PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer};
+use rustls::pki_types::{
+    CertificateDer, PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer,
+};
 
 use super::{Identity, Trusted, pbe};
 use crate::Problem;
@@ -18,16 +20,19 @@ struct Section<'a> {
 }
 
 pub fn identity(bytes: &[u8], password: &str) -> Result<Identity, Problem> {
+    let key = private_key(bytes, password)?;
+    Ok(Identity { chain: chain(bytes)?, key })
+}
+
+pub fn private_key(bytes: &[u8], password: &str) -> Result<PrivateKeyDer<'static>, Problem> {
     let text = String::from_utf8_lossy(bytes);
-    let key = sections(&text)
-        .find(|section| section.label.ends_with("PRIVATE KEY"))
-        .ok_or(Problem::NoKey)
-        .and_then(|section| key(&section, password))?;
+    let section = sections(&text).find(|section| section.label.ends_with("PRIVATE KEY"));
+    key(&section.ok_or(Problem::NoKey)?, password)
+}
+
+pub fn chain(bytes: &[u8]) -> Result<Vec<CertificateDer<'static>>, Problem> {
     let chain = trusted(bytes)?.certificates;
-    if chain.is_empty() {
-        return Err(Problem::NoCertificate);
-    }
-    Ok(Identity { chain, key })
+    if chain.is_empty() { Err(Problem::NoCertificate) } else { Ok(chain) }
 }
 
 pub fn trusted(bytes: &[u8]) -> Result<Trusted, Problem> {

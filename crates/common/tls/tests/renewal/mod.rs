@@ -1,5 +1,7 @@
 //! Stores whose files change.
 
+mod review;
+
 use std::fs;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};

@@ -7,8 +7,8 @@ use std::{io, thread};
 use config::Config;
 use quorum_net::{MemberHosts, QuorumKeys, QuorumTls};
 use tls::rustls::pki_types::CertificateDer;
-use tls::{Error, Family, QuorumHostCheck, Reloadable, Resolver, Settings};
-use tracing::warn;
+use tls::{Error, Family, OwnHostCheck, QuorumHostCheck, Resolver, ServerKeys, Settings, Use};
+use tracing::{error, warn};
 
 use crate::clients::tls::reload;
 use crate::shared::Shared;
@@ -23,7 +23,8 @@ pub(super) fn quorum_tls(
         return Ok(None);
     }
     let settings = settings(config)?;
-    let mut tls = QuorumTls::new(load(&settings, Dns(hosts.clone()))?.keys);
+    let keys = ServerKeys::for_quorum(&settings)?;
+    let mut tls = QuorumTls::new(quorum_keys(&settings, &keys, Dns(hosts.clone()))?);
     tls.connects_with_tls = wanted.enabled;
     tls.accepts_plaintext = wanted.port_unification;
     tls.detection_timeout = settings.detection_timeout;
@@ -40,10 +41,15 @@ pub(super) fn watch_keys(
     let Some(tls) = tls.cloned() else { return Ok(()) };
     let settings = settings(&shared.config).map_err(io::Error::other)?;
     let dns = Dns(hosts.clone());
-    let stores = Reloadable::new(settings.files(), move || load(&settings, dns.clone()));
+    let own_host = own_host_check(&shared.config, settings.clone(), dns.clone());
+    let stores = ServerKeys::reloadable_for_quorum(settings.clone(), own_host.clone());
     let stores = Arc::new(stores.map_err(io::Error::other)?);
-    tls.set_keys(stores.current().keys.clone());
-    warn_of_own_certificate(&shared.config, stores.current(), Dns(hosts.clone()))?;
+    warn_of_own_certificate(&shared.config, &settings, stores.current(), own_host)?;
+    let apply = move |keys: &ServerKeys| match quorum_keys(&settings, keys, dns.clone()) {
+        Ok(keys) => tls.set_keys(keys),
+        Err(error) => error!("Cannot use the TLS stores of the quorum port: {error}"),
+    };
+    apply(&stores.current());
     shared.metrics.certificates.register("quorum", stores.clone(), |stores| stores.expiry_s);
     if !shared.config.ensemble.tls.reload_cert_files {
         return Ok(());
@@ -51,46 +57,57 @@ pub(super) fn watch_keys(
     let status = shared.status.clone();
     let work = move || {
         status.repeat_until_stopped(reload::CHECK_INTERVAL, || {
-            reload::refresh("quorum", &stores, |stores| tls.set_keys(stores.keys.clone()));
+            reload::refresh("quorum", &stores, &apply);
         });
     };
     thread::Builder::new().name("quorum key watch".to_owned()).spawn(work).map(drop)
 }
 
-/// Applies the check of the other servers, since only their logs show a refusal. It has its own
-/// thread, so that a slow DNS server does not delay the start.
-fn warn_of_own_certificate(config: &Config, stores: Arc<Stores>, dns: Dns) -> io::Result<()> {
-    let Some(own) = config.ensemble.own_member().cloned() else { return Ok(()) };
+/// Applies the checks of the other servers, since only their logs show a refusal. That of the host
+/// has its own thread, so that a slow DNS server does not delay the start.
+fn warn_of_own_certificate(
+    config: &Config,
+    settings: &Settings,
+    keys: Arc<ServerKeys>,
+    own_host: Arc<OwnHostCheck>,
+) -> io::Result<()> {
+    let Some(id) = config.ensemble.my_id else { return Ok(()) };
+    if let Some(refusal) = tls::quorum_refusal(settings, &keys) {
+        warn!("The other servers will refuse this one, server {id}: {refusal}");
+    }
     let work = move || {
-        for host in own.addresses.iter().map(|address| &address.host) {
-            // With 0.0.0.0, only the others' lists have this server's host.
-            let address = dns.addresses(host).into_iter().find(|address| !address.is_unspecified());
-            let Some(address) = address else { continue };
-            let refusal = |own| stores.check.check_server(own, host, address, &dns).err();
-            let refusals: Option<Vec<_>> = stores.certificates.iter().map(refusal).collect();
-            if let Some(mismatch) = refusals.iter().flatten().next() {
-                warn!("The other servers will refuse this one, server {}: {mismatch}", own.id);
-            }
+        if let Some(Err(mismatch)) = own_host(&keys, Use::Server) {
+            warn!("The other servers will refuse this one, server {id}: {mismatch}");
         }
     };
     thread::Builder::new().name("own certificate".to_owned()).spawn(work).map(drop)
+}
+
+/// Each host of this server's line needs a certificate that passes.
+fn own_host_check(config: &Config, settings: Settings, dns: Dns) -> Arc<OwnHostCheck> {
+    let own = config.ensemble.own_member().map(|own| own.addresses.clone()).unwrap_or_default();
+    Arc::new(move |keys, usage| {
+        let check = QuorumHostCheck::new(&settings, &keys.certificates);
+        let of_host = |host: &str| {
+            // With 0.0.0.0, only the others' lists have this server's host.
+            let address =
+                dns.addresses(host).into_iter().find(|address| !address.is_unspecified())?;
+            let results = keys.certificates.iter().map(|own| match usage {
+                Use::Server => check.check_server(own, host, address, &dns),
+                Use::Client => check.check_caller(own, address, &dns),
+            });
+            results.reduce(Result::or)
+        };
+        own.iter().filter_map(|address| of_host(&address.host)).reduce(Result::and)
+    })
 }
 
 fn settings(config: &Config) -> Result<Settings, Error> {
     Settings::read(Family::Servers, |name| config.tls_setting(name))
 }
 
-struct Stores {
-    keys: QuorumKeys,
-    expiry_s: i64,
-    certificates: Vec<CertificateDer<'static>>,
-    check: QuorumHostCheck,
-}
-
-fn load(settings: &Settings, dns: Dns) -> Result<Stores, Error> {
-    let accepting = tls::server_keys(settings)?;
-    let check = QuorumHostCheck::new(settings, &accepting.certificates);
-    let of_peers = check.clone();
+fn quorum_keys(settings: &Settings, keys: &ServerKeys, dns: Dns) -> Result<QuorumKeys, Error> {
+    let of_peers = QuorumHostCheck::new(settings, &keys.certificates);
     let host_check = move |certificate: &CertificateDer<'_>, host: Option<&str>, address| {
         let checked = match host {
             Some(host) => of_peers.check_server(certificate, host, address, &dns),
@@ -98,15 +115,11 @@ fn load(settings: &Settings, dns: Dns) -> Result<Stores, Error> {
         };
         checked.map_err(|mismatch| mismatch.to_string())
     };
-    // `host_check` does this: it needs the peer's address, which the handshake does not know.
-    let mut settings = settings.clone();
-    settings.checks_server_names = false;
-    let keys = QuorumKeys {
-        connecting: tls::fixed_client_config(&settings)?,
-        accepting: accepting.config,
+    Ok(QuorumKeys {
+        connecting: keys.connecting(settings)?,
+        accepting: keys.config.clone(),
         host_check: Arc::new(host_check),
-    };
-    Ok(Stores { keys, expiry_s: accepting.expiry_s, certificates: accepting.certificates, check })
+    })
 }
 
 /// The system's resolver, and the server list.

@@ -119,6 +119,26 @@ fn changed_keys_are_taken_up() {
 }
 
 #[test]
+fn a_renewal_that_the_others_would_refuse_is_not_used() {
+    let Some(keys) = Keys::for_test("a_renewal_that_the_others_would_refuse") else { return };
+    std::fs::copy(keys.path("server.pem"), keys.path("first.pem")).unwrap();
+    let options = options(&keys, [Ox; 3]).config("sslQuorumReloadCertFiles", true).config_of(
+        1,
+        "ssl.quorum.keyStore.location",
+        keys.text("first.pem"),
+    );
+    let mut ensemble = options.config("sslQuorum", true).start().unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    keys.issue("server", "/CN=elsewhere", &["subjectAltName=IP:127.0.0.2"]).unwrap();
+    let is_said =
+        |ensemble: &Ensemble| (2..=3).all(|id| ensemble.output(id).contains("peers would refuse"));
+    ensemble.wait_until("both servers keep their certificate", is_said).unwrap();
+    ensemble.stop(1).unwrap();
+    ensemble.start(1).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+}
+
+#[test]
 fn a_server_without_tls_is_left_out() {
     let Some(keys) = Keys::for_test("a_server_without_tls_is_left_out") else { return };
     let options =

@@ -16,6 +16,10 @@ pub fn refresh<T>(port: &str, keys: &Reloadable<T>, apply: impl FnOnce(&T)) {
             info!("Reloaded the TLS stores of the {port} port; new connections use them");
         }
         Ok(false) => {}
-        Err(error) => error!("{error} ({port} port)"),
+        Err(error) => {
+            // The trust store may be new although the certificate was refused.
+            apply(&keys.current());
+            error!("{error} ({port} port)");
+        }
     }
 }

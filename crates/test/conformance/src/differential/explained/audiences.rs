@@ -437,6 +437,15 @@ const TLS: &[Entry] = &[
          `fips-mode=false` it resolves the certificate's names and needs no reverse DNS entry.",
     ),
     (
+        "Mistyped security settings",
+        "Java reads `yes` as false and ignores unknown keys. Where that would cost protection, \
+         Oxkeeper [does not start](security.md#settings-that-prevent-startup).",
+    ),
+    (
+        "A renewal that peers would refuse",
+        "Java reloads any certificate. Oxkeeper [keeps the old one](tls.md#renew-a-certificate).",
+    ),
+    (
         "Mistyped hostname verification",
         "Java turns hostname verification off for any value but `true`, also for `yes`. Where it \
          is on by default, Oxkeeper turns it off only for `false`.",
