@@ -1,9 +1,9 @@
 //! Certificates that peers refuse, or soon will.
 
-use tls::Validity;
+use tls::{Family, ServerKeys, Settings, Validity};
 
 use crate::evidence::{
-    CertificateDates, CertificateSource, Evidence, KeyStore, RefusedCertificate,
+    CertificateDates, CertificateSource, ConfigFile, Evidence, KeyStore, RefusedCertificate,
 };
 use crate::finding::{Problem, Severity};
 use crate::shell::{path, quote, show_certificate, show_file};
@@ -126,4 +126,17 @@ pub(super) fn host(evidence: &Evidence) -> Vec<Problem> {
             .fix(format!("Before you upgrade or restart, {}.", mismatch.advice()))
     };
     evidence.refused_certificates.iter().map(found).collect()
+}
+
+/// A running server may still present an earlier certificate, so only the files show this.
+pub(super) fn refused_by_members(file: &ConfigFile) -> Option<Problem> {
+    let config = file.loaded.as_ref().ok()?;
+    let settings = Settings::read(Family::Servers, |name| config.tls_setting(name)).ok()?;
+    if !config.is_distributed() || !config.ensemble.tls.needs_keys() || settings.has_pipe() {
+        return None;
+    }
+    let refusal = tls::quorum_refusal(&settings, &ServerKeys::for_quorum(&settings).ok()?)?;
+    let what = format!("servers with the same trust store refuse {refusal}");
+    let found = Problem::new(Severity::Risk, file.path.display(), what, show_file(&file.path));
+    Some(found.fix("Replace the certificate before this server restarts."))
 }

@@ -14,8 +14,11 @@ use crate::shell::{path, quote, show_file};
 const UNPURGED_MAX_BYTES: u64 = 2 << 30;
 
 pub(super) fn refused(evidence: &Evidence) -> Vec<Problem> {
-    let refused = evidence.configs.iter().filter_map(|config| {
-        let error = config.loaded.as_ref().err()?;
+    let errors = evidence
+        .configs
+        .iter()
+        .flat_map(|config| errors(config).iter().map(move |error| (config, error)));
+    let refused = errors.filter_map(|(config, error)| {
         let text = error.to_string();
         // These errors have their own, more specific checks.
         let has_own_check =
@@ -29,6 +32,11 @@ pub(super) fn refused(evidence: &Evidence) -> Vec<Problem> {
         (!has_own_check).then(|| Problem::new(Severity::Broken, place, what, next).cure(cure))
     });
     refused.chain(evidence.configs.iter().filter_map(no_client_port)).collect()
+}
+
+/// All that keeps a configuration from loading.
+pub(super) fn errors(config: &ConfigFile) -> &[Error] {
+    config.loaded.as_ref().err().map(Error::parts).unwrap_or_default()
 }
 
 /// A member that runs without one is Java's, which allows that.
@@ -51,7 +59,9 @@ fn no_client_port(config: &ConfigFile) -> Option<Problem> {
 
 fn place_of(config: &ConfigFile, error: &Error) -> (String, String) {
     match error {
-        Error::Value { origin, .. } | Error::Unusable { origin, .. }
+        Error::Value { origin, .. }
+        | Error::Name { origin, .. }
+        | Error::Unusable { origin, .. }
             if *origin != Origin::BuiltIn =>
         {
             (origin.to_string(), show(config, origin))
@@ -173,6 +183,7 @@ pub(super) fn keys(evidence: &Evidence) -> Vec<Problem> {
         let stores = config.entries().filter(|entry| entry.key.ends_with("Store.location"));
         let mut files: Vec<String> = stores.map(|entry| path(Path::new(&entry.value))).collect();
         files.push(path(&config.path));
+        found.extend(super::certificates::refused_by_members(config));
         for refusal in &config.refused_stores {
             // The doctor may have fewer permissions than the server.
             let is_private = refusal.contains("Permission denied");

@@ -1,9 +1,9 @@
 //! Lines of `zoo.cfg` that Java's format reads differently than a shell would.
 
-use config::{Entry, keys, nearest_key};
+use config::{Entry, Error, keys, nearest_key};
 
 use super::paths;
-use super::settings::rename_command;
+use super::settings::{errors, rename_command};
 use crate::evidence::{ConfigFile, Evidence};
 use crate::finding::{Problem, Severity};
 use crate::shell::show_file;
@@ -21,6 +21,13 @@ pub(super) fn mistyped(evidence: &Evidence) -> Vec<Problem> {
     each(evidence, |config, entry| {
         let key = entry.key.trim();
         if config.loaded.is_ok() || keys::by_key(key).is_some() || keys::by_property(key).is_some()
+        {
+            return None;
+        }
+        // A mistyped security setting is reported as the cause of the refusal.
+        if errors(config)
+            .iter()
+            .any(|error| matches!(error, Error::Name { key: refused, .. } if refused == key))
         {
             return None;
         }

@@ -168,3 +168,21 @@ fn a_server_that_lists_itself_as_a_wildcard_is_checked_by_the_host_in_another_li
         );
     }
 }
+
+#[test]
+fn a_missing_usage_and_each_mistyped_protection_are_found_in_the_files() {
+    let Some(keys) = keys("a_missing_usage_and_each_mistyped_protection") else { return };
+    keys.issue("server", "/CN=server", &["extendedKeyUsage=serverAuth"]).unwrap();
+    let site = Site::new();
+    site.write("data/myid", "1\n");
+    let stores = stores(&keys).replace("ssl.", "ssl.quorum.");
+    let count = |lines: &str, text: &str| {
+        let evidence = site.config(&format!(
+            "clientPort=1\ninitLimit=5\nsyncLimit=2\nserver.1=127.0.0.1:2:3\n\
+             server.2=127.0.0.1:4:5\n{stores}{lines}"
+        ));
+        Report::new(&evidence).findings.iter().filter(|found| found.what.contains(text)).count()
+    };
+    assert_eq!(count("sslQuorum=true", "extendedKeyUsage clientAuth"), 1);
+    assert_eq!(count("sslquorum=true\nssl.quorum.crl=yes", "security setting"), 2);
+}
