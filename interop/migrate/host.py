@@ -212,6 +212,41 @@ def the_way_back_must_be_open(folder: pathlib.Path) -> None:
     shell(f"umount --lazy {folder}/log")
 
 
+def a_rollback_ends_no_protection(folder: pathlib.Path) -> None:
+    server = Daemon(folder)
+    started(server, server.java_command())
+    settings = server.config.read_text()
+    server.config.write_text(f"{settings}audit.enable=yes\nsslquorum=true\n")
+    findings = json.loads(server.migrate("check", "--json", code=1))["findings"]
+    expect([finding["topic"] for finding in findings] == ["configuration"] * 2, str(findings))
+    server.config.write_text(settings)
+    server.migrate("swap")
+    provider = "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"
+    for line in ("oxkeeper.tls.dir=/tls", f"metricsProvider.httpsPort=7001\n{provider}"):
+        server.config.write_text(f"{settings}{line}\n")
+        server.migrate("rollback", code=1, text=line.split("=")[0])
+    server.config.write_text(settings)
+
+    ox = f"OXKEEPER_SERVERS=127.0.0.1:{server.port} {peers.ox_binary()}"
+    shell(f"{ox} role grant admin --capability all")
+    shell(f"printf secret | {ox} user add admin --role admin --password-stdin")
+    shell(f"{ox} access enable --yes")
+    server.migrate("rollback", code=1, text="access disable")
+    kill(server.pid_file)
+    server.migrate("rollback", code=1, text="access disable")
+
+    # Each session is two transactions, so the node gets into a snapshot.
+    server.config.write_text(f"{settings}snapCount=2\n")
+    snapshots = set(server.data.glob("version-2/snapshot.*"))
+    started(server, server.detached([str(peers.ox_binary()), "server", str(server.config)]))
+    shell(f"for _ in 1 2 3; do {ox} ls /; done")
+    wait_until(lambda: set(server.data.glob("version-2/snapshot.*")) != snapshots, "a snapshot is written")
+    server.migrate("rollback", code=1, text="access disable")
+    shell(f"{ox} access disable --yes --auth digest:admin:secret")
+    server.migrate("rollback")
+    server.expect_kind("java")
+
+
 def another_ensemble_is_no_quorum(folder: pathlib.Path) -> None:
     def voters(*ids: int) -> str:
         return "".join(f"server.{n}=127.0.0.1:{peers.free_ports(1)}:{peers.free_ports(1)}\n" for n in ids)
@@ -250,6 +285,7 @@ def main() -> None:
         an_argument_file_counts,
         the_running_server_counts,
         the_way_back_must_be_open,
+        a_rollback_ends_no_protection,
         another_ensemble_is_no_quorum,
     ):
         with workspace() as folder:

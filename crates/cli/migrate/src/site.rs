@@ -168,10 +168,19 @@ impl Site {
     /// The configuration as a server sees it that is started so. Relative paths are that server's
     /// from here on.
     pub fn load(&self, launch: &Launch) -> Result<Config, Failure> {
+        self.try_load(&self.config_file, launch)?
+            .map_err(|error| Failure::invalid(error.to_string()))
+    }
+
+    /// As [`Self::load`], for any file. The inner error is a server's refusal.
+    pub fn try_load(
+        &self,
+        file: &Path,
+        launch: &Launch,
+    ) -> Result<Result<Config, config::Error>, Failure> {
         std::env::set_current_dir(&launch.directory)
             .map_err(|error| Failure::file("enter", &launch.directory, &error))?;
-        Config::from_file(&self.config_file, &launch.properties())
-            .map_err(|error| Failure::invalid(error.to_string()))
+        Ok(Config::from_file(file, &launch.properties()))
     }
 
     /// A client port of this ensemble. A secure one usually trusts the server's own certificate.

@@ -70,7 +70,7 @@ fn last_change(file: &Path) -> Option<SystemTime> {
 }
 
 /// With wildcards expanded; `None` if neither a flag nor a variable names it.
-fn class_path(java: &Launch) -> Option<Vec<PathBuf>> {
+pub(crate) fn class_path(java: &Launch) -> Option<Vec<PathBuf>> {
     let text = java.java_command().class_path;
     let expand = |entry: &str| match entry.strip_suffix('*') {
         Some(dir) => {

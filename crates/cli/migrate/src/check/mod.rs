@@ -10,6 +10,7 @@ use net::Srvr;
 use serde::Serialize;
 use serde_json::json;
 
+pub(crate) use self::java::class_path;
 use crate::launch::Launch;
 use crate::process::{Kind, Process};
 use crate::site::Site;
@@ -76,7 +77,7 @@ pub(crate) async fn findings(
     options: &Options,
 ) -> Result<Vec<Finding>, Failure> {
     let own = java.for_oxkeeper().map_err(|error| Failure::new(error.to_string()))?;
-    let loaded = site.load(&own);
+    let loaded = site.try_load(&site.config_file, &own)?;
     let mut found = settings::agents(&own.properties());
     match loaded {
         Ok(config) => {
@@ -90,11 +91,10 @@ pub(crate) async fn findings(
             }
             found.extend(data::load(site, &config, process, java, served, options.timeout));
         }
-        Err(failure) => found.push(stop(
-            "configuration",
-            failure.message,
-            "correct it, restart Java, and check again",
-        )),
+        Err(errors) => {
+            let fix = "correct it, restart Java, and check again";
+            found.extend(errors.parts().iter().map(|error| stop("configuration", error, fix)));
+        }
     }
     found.sort_by_key(|finding| !finding.stops);
     Ok(found)

@@ -1,7 +1,9 @@
 //! `oxkeeper migrate swap` and `rollback`: what is found, and the plan.
 
+mod protections;
 mod settings;
 mod steps;
+mod stored_access;
 mod verify;
 
 use std::cell::Cell;
@@ -84,6 +86,7 @@ pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> O
             .await?;
         // The answer may have taken long.
         if old.is_some() {
+            switch.require_protections()?;
             switch.require_quorum(options).await?;
         }
     }
@@ -231,6 +234,9 @@ impl<'a> Switch<'a> {
             }
             _ => {}
         }
+        if !is_started {
+            plan.extend(self.require_protections()?);
+        }
         if let Some(old) = old {
             plan.push(format!("note: {}", self.require_quorum(options).await?));
             let how = self.commands.stop(old.kind).unwrap_or("SIGTERM");
@@ -249,6 +255,19 @@ impl<'a> Switch<'a> {
         ));
         plan.push(format!("plan: if a step fails, start {old_name} again"));
         Ok(plan)
+    }
+
+    /// Refuses a rollback that would end a protection. Returns notes for the plan.
+    fn require_protections(&self) -> Result<Vec<String>, Failure> {
+        if self.wanted != Kind::Java {
+            return Ok(Vec::new());
+        }
+        // Under a supervisor, Oxkeeper may run with another file than the named one.
+        let config = self.site.try_load(&self.earlier_file, &self.oxkeeper)?;
+        let config = config.map_err(|error| Failure::invalid(error.to_string()))?;
+        let is_as_noted = self.commands.start(Kind::Java) == self.noted_commands.start(Kind::Java);
+        protections::require_kept(&config, self.java.as_ref().filter(|_| is_as_noted))?;
+        Ok(protections::notes(&config))
     }
 
     async fn require_quorum(&self, options: &SwitchOptions) -> Result<String, Failure> {

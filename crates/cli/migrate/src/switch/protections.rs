@@ -1,0 +1,165 @@
+//! What a rollback would end. It is refused if Java would admit somebody whom Oxkeeper keeps out.
+
+use command_line::Failure;
+use config::{Config, keys};
+
+use super::stored_access;
+use crate::check::class_path;
+use crate::launch::Launch;
+
+/// Switches that older releases of Java ignore: the key, its strict value, and the first 3.x with it.
+const SINCE: [(&str, &str, u32); 5] = [
+    ("audit.enable", "true", 6),
+    ("admin.forceHttps", "true", 6),
+    ("enforce.auth.enabled", "true", 7),
+    ("DigestAuthenticationProvider.enabled", "false", 7),
+    ("admin.needClientAuth", "true", 9),
+];
+
+/// `config` is Oxkeeper's. `java` is `None` if its command line is unknown.
+pub(super) fn require_kept(config: &Config, java: Option<&Launch>) -> Result<(), Failure> {
+    let mut lost = Vec::from_iter(access_control(config));
+    lost.extend(own_settings(config));
+    if let Some(minor) = java.and_then(minor_release) {
+        lost.extend(newer_settings(config, minor));
+    }
+    if lost.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::new(format!(
+        "nothing was changed, because Java would protect less. {}",
+        lost.join(". ")
+    )))
+}
+
+/// Lines of the plan about what else ends.
+pub(super) fn notes(config: &Config) -> Vec<String> {
+    let names = config.properties.iter().map(|(name, _)| name.trim_start_matches("zookeeper."));
+    let mut ignored = vec!["any tenant limits"];
+    ignored.extend(names.filter(|name| name.starts_with("oxkeeper.")));
+    let mut notes = vec![format!("note: Java ignores {}", ignored.join(", "))];
+    if config.admin.enabled && value(config, "admin.serverAddress").is_none() {
+        let port = config.admin.port;
+        notes.push(format!("note: Java opens the admin port {port} to other machines, unless admin.serverAddress is set"));
+    }
+    notes
+}
+
+fn access_control(config: &Config) -> Option<String> {
+    // A running server may have written or purged a file under the first attempt.
+    match stored_access::is_enabled(config).or_else(|_| stored_access::is_enabled(config)) {
+        Ok(false) => None,
+        Ok(true) => Some(
+            "It ignores users and roles, and access control is enabled: first protect the granted \
+             paths with ACLs, then run `oxkeeper access disable` while this server is up"
+                .to_owned(),
+        ),
+        Err(error) => Some(format!(
+            "It ignores users and roles, and the files do not show whether access control is \
+             enabled ({error}): see `oxkeeper doctor`. If it is not, stop Oxkeeper and start Java \
+             by hand"
+        )),
+    }
+}
+
+fn own_settings(config: &Config) -> Vec<String> {
+    let mut lost = Vec::new();
+    let mut add = |key: &str, is_on: bool, instead: &str| {
+        if is_on && value(config, key).is_some() {
+            lost.push(format!("It ignores {key}: first {instead}, then remove that setting"));
+        }
+    };
+    add(
+        "oxkeeper.tls.dir",
+        true,
+        "set up TLS with secureClientPort, Netty's serverCnxnFactory, sslQuorum, admin.forceHttps \
+         and the stores of ssl.* and ssl.quorum.*",
+    );
+    add(
+        "oxkeeper.admin.superUserOnly",
+        config.admin.super_user_only,
+        "restrict the ACLs of / and /zookeeper/config",
+    );
+    const LEGACY: &str = "oxkeeper.ssl.allowLegacyCertificates";
+    add(
+        LEGACY,
+        is(config, LEGACY, "false"),
+        "add SHA1 and RSA keySize < 2048 to the JVM's jdk.certpath.disabledAlgorithms",
+    );
+    const SHARED: &str = "oxkeeper.ssl.quorum.sharedCertificate";
+    add(
+        SHARED,
+        is(config, SHARED, "true"),
+        "give the servers certificates for their hosts, from a CA that issues no others",
+    );
+    let host_checks = keys::all().filter(|spec| spec.stays_on() && spec.name().starts_with("ssl."));
+    for key in host_checks.map(|spec| spec.name()) {
+        if value(config, key).is_some() && !is(config, key, "true") && !is(config, key, "false") {
+            lost.push(format!("It reads the value of {key} as false: first set it to true"));
+        }
+    }
+    lost
+}
+
+fn newer_settings(config: &Config, minor: u32) -> Vec<String> {
+    let is_lost =
+        |(key, strict, since): &(&str, &str, u32)| minor < *since && is(config, key, strict);
+    let mut lost: Vec<&str> = SINCE.into_iter().filter(is_lost).map(|(key, ..)| key).collect();
+    // The folder implies that port, and is reported itself.
+    let has_https =
+        config.metrics.port("httpsPort").is_some() && value(config, "oxkeeper.tls.dir").is_none();
+    if minor < 10 && has_https {
+        lost.push("metricsProvider.httpsPort");
+    }
+    let text = |key| {
+        format!(
+            "ZooKeeper 3.{minor} ignores {key}: start a later one with --start-java, or first remove that setting"
+        )
+    };
+    lost.into_iter().map(text).collect()
+}
+
+/// The 9 of `zookeeper-3.9.6.jar`.
+fn minor_release(java: &Launch) -> Option<u32> {
+    class_path(java)?.iter().find_map(|jar| {
+        let version = jar.file_name()?.to_str()?.strip_prefix("zookeeper-3.")?;
+        version.split('.').next()?.parse().ok()
+    })
+}
+
+fn value<'a>(config: &'a Config, key: &str) -> Option<&'a str> {
+    let spec = keys::by_key(key)?;
+    [spec.property, spec.older_property].into_iter().find_map(|name| config.properties.value(name?))
+}
+
+fn is(config: &Config, key: &str, word: &str) -> bool {
+    value(config, key).is_some_and(|value| value.trim().eq_ignore_ascii_case(word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_setting_is_lost_only_if_it_protects_and_java_ignores_it() {
+        let provider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+        for (line, is_lost) in [
+            ("oxkeeper.tls.dir=/tls", true),
+            ("oxkeeper.admin.superUserOnly=true", true),
+            ("oxkeeper.ssl.allowLegacyCertificates=false", true),
+            ("ssl.quorum.hostnameVerification=yes", true),
+            ("metricsProvider.httpsPort=7001", true),
+            ("oxkeeper.admin.superUserOnly=false", false),
+            ("oxkeeper.console=off", false),
+            ("admin.forceHttps=true", false),
+        ] {
+            let text =
+                format!("dataDir=/nonexistent\nmetricsProvider.className={provider}\n{line}");
+            let config =
+                Config::from_bytes("zoo.cfg".as_ref(), text.as_bytes(), &Default::default())
+                    .unwrap();
+            let lost = [own_settings(&config), newer_settings(&config, 9)].concat();
+            assert_eq!(lost.len(), usize::from(is_lost), "{line}: {lost:?}");
+        }
+    }
+}
