@@ -155,6 +155,8 @@ async fn one_port_speaks_both() {
     assert_eq!(server.word("ruok"), "imok");
     let admin = server.server().admin_address().unwrap();
     assert_eq!(get(admin, "/commands/monitor").json()["outstanding_tls_handshake"], 0);
+    // The plain client and the four-letter word.
+    assert_eq!(get(admin, "/commands/monitor").json()["non_mtls_local_conn_count"], 2);
 }
 
 #[tokio::test]

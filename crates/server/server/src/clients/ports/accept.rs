@@ -147,10 +147,7 @@ impl IoThread<'_> {
         let clients = self.clients;
         let Some(tls) = clients.tls.as_ref().filter(|_| kind != ListenerKind::Plain) else {
             if shared.config.has_netty() {
-                let stats = &shared.stats;
-                let is_local = address.ip().to_canonical().is_loopback();
-                let count = if is_local { &stats.plain_local } else { &stats.plain_remote };
-                count.fetch_add(1, Relaxed);
+                self.count_plaintext(address);
             }
             return true;
         };

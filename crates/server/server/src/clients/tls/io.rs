@@ -37,7 +37,9 @@ impl IoThread<'_> {
                 },
                 Ok(_) => {
                     conn.tls = None;
+                    let address = conn.address;
                     let received = receive(conn, room);
+                    self.count_plaintext(address);
                     self.end_handshake();
                     return received;
                 }
@@ -95,6 +97,14 @@ impl IoThread<'_> {
             conn.identities.add(x509.ids(&subject));
         }
         true
+    }
+
+    /// Counts a connection that does without TLS.
+    pub(in crate::clients) fn count_plaintext(&self, address: SocketAddr) {
+        let stats = &self.shared.stats;
+        let is_local = address.ip().to_canonical().is_loopback();
+        let count = if is_local { &stats.plain_local } else { &stats.plain_remote };
+        count.fetch_add(1, Relaxed);
     }
 
     pub(in crate::clients) fn end_handshake(&self) {
