@@ -97,7 +97,9 @@ impl Step {
                 format!("client {subject}"),
                 format!(
                     "for commands: --tls-dir {dir}\n  in zoo.cfg, only if it is to be the super user: \
-                     X509AuthenticationProvider.superUser={subject}"
+                     X509AuthenticationProvider.superUser={subject}\n  for Java, besides its stores: \
+                     -Dzookeeper.client.secure=true \
+                     -Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty"
                 ),
             ),
         };
