@@ -17,6 +17,7 @@ mod format;
 mod history;
 mod input;
 mod interpreter;
+mod kafka_tls;
 mod records;
 mod snapshot_export;
 mod startup;

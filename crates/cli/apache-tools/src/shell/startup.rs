@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use command_line::TargetArgs;
 
-use crate::shell::catalog;
 use crate::shell::failure::Failure;
+use crate::shell::{catalog, kafka_tls};
 
 const SESSION_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -30,7 +30,7 @@ impl Startup {
     /// value is reported and ends parsing, both as in the Java shell.
     /// The options that all commands share may stand anywhere before `--`.
     pub fn parse(words: impl IntoIterator<Item = String>) -> Result<Self, clap::Error> {
-        let (shared, words) = take_shared_options(words.into_iter().collect());
+        let (shared, mut words) = take_shared_options(words.into_iter().collect());
         let mut startup = Startup {
             target: TargetArgs::parse("oxkeeper cli", shared)?,
             lacks_server: false,
@@ -41,6 +41,7 @@ impl Startup {
             command: Vec::new(),
             timeout: None,
         };
+        startup.target.settings.properties.extend(kafka_tls::take_option(&mut words)?);
         let mut words = words.into_iter();
         while let Some(word) = words.next() {
             if !word.starts_with('-') {

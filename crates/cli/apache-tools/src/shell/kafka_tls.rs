@@ -1,0 +1,78 @@
+//! `-zk-tls-config-file FILE` of Kafka's `zookeeper-shell`. The file has Kafka's names for the TLS
+//! settings of ZooKeeper's client, and may be a broker's whole configuration.
+
+use std::error::Error;
+use std::fs;
+
+use clap::error::ErrorKind;
+
+const OPTION: &str = "-zk-tls-config-file";
+
+/// Removes the option from `words`, and returns the file's settings as `name=value`. As in Kafka,
+/// it may also follow the command.
+pub(super) fn take_option(words: &mut Vec<String>) -> Result<Vec<String>, clap::Error> {
+    let mut options = words.iter().take_while(|word| *word != "--");
+    let Some(at) = options.position(|word| word == OPTION) else { return Ok(Vec::new()) };
+    let refuse = |text: String| clap::Error::raw(ErrorKind::InvalidValue, text + "\n");
+    let file = words.get(at + 1).ok_or_else(|| refuse(format!("{OPTION} needs a file")))?;
+    let properties =
+        read(file).map_err(|why| refuse(format!("cannot use {OPTION} {file}: {why}")))?;
+    words.drain(at..at + 2);
+    Ok(properties)
+}
+
+fn read(file: &str) -> Result<Vec<String>, Box<dyn Error>> {
+    let mut properties = Vec::new();
+    for entry in config::parse_properties(&fs::read(file)?)?.iter() {
+        let Some(key) = entry.key.strip_prefix("zookeeper.ssl.") else { continue };
+        let value = entry.value.trim();
+        let is_boolean = value.to_ascii_lowercase().parse::<bool>().is_ok();
+        if key.ends_with(".enable") && !is_boolean {
+            return Err(format!("line {}: {} must be true or false", entry.line, entry.key).into());
+        }
+        properties.push(format!("zookeeper.{}", translate(key, value)));
+    }
+    Ok(properties)
+}
+
+fn translate(key: &str, value: &str) -> String {
+    match key {
+        "client.enable" => format!("client.secure={value}"),
+        "enabled.protocols" => format!("ssl.enabledProtocols={value}"),
+        "cipher.suites" => format!("ssl.ciphersuites={value}"),
+        "crl.enable" => format!("ssl.crl={value}"),
+        "ocsp.enable" => format!("ssl.ocsp={value}"),
+        "endpoint.identification.algorithm" => {
+            format!("ssl.hostnameVerification={}", !value.is_empty())
+        }
+        _ => format!("ssl.{}={value}", key.replace("store.", "Store.")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::shell::startup::Startup;
+
+    #[test]
+    fn the_file_is_translated_wherever_the_option_stands() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let path = file.path().to_str().unwrap();
+        let lines = "broker.id=1\nzookeeper.ssl.client.enable=true\nzookeeper.ssl.keystore.type=PEM\n\
+                     zookeeper.ssl.endpoint.identification.algorithm=";
+        std::fs::write(path, lines).unwrap();
+        for words in [[super::OPTION, path, "ls", "/"], ["ls", "/", super::OPTION, path]] {
+            let startup = Startup::parse(words.map(str::to_owned)).unwrap();
+            assert_eq!(startup.command, ["ls", "/"]);
+            assert_eq!(
+                startup.target.settings.properties,
+                [
+                    "zookeeper.client.secure=true",
+                    "zookeeper.ssl.keyStore.type=PEM",
+                    "zookeeper.ssl.hostnameVerification=false"
+                ]
+            );
+        }
+        std::fs::write(path, "zookeeper.ssl.client.enable=yes").unwrap();
+        assert!(Startup::parse([super::OPTION, path].map(str::to_owned)).is_err());
+    }
+}
