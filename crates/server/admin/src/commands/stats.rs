@@ -54,8 +54,8 @@ pub(super) fn stats(request: &CommandRequest<'_>) -> Fields {
         ("uptime", server.uptime_ms().into()),
         ("auth_failed_count", 0.into()),
         // Java's JSON spelling of mTLS.
-        ("non_mtlsremote_conn_count", 0.into()),
-        ("non_mtlslocal_conn_count", 0.into()),
+        ("non_mtlsremote_conn_count", stats.plain_remote.into()),
+        ("non_mtlslocal_conn_count", stats.plain_local.into()),
     ]);
     let mut answer = fields([
         ("version", server.version().full().into()),
