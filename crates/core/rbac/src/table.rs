@@ -195,6 +195,21 @@ impl Table {
         found.map_or(ReadAccess::NoGrant, |(top, _)| ReadAccess::GrantedAt(top))
     }
 
+    /// Whether those users may have lost READ somewhere since the `earlier` table.
+    pub fn ends_reads_of(&self, earlier: &Table, ids: &[Id]) -> bool {
+        let was_enabled = earlier.mode() == Mode::Enabled;
+        if self.mode() != Mode::Enabled {
+            // Digest entries no longer match by name, or the login of a user has ended.
+            return earlier
+                .users(ids)
+                .any(|user| was_enabled || self.users(ids).all(|kept| kept != user));
+        }
+        let is_refused =
+            |table: &Table, top: &str| table.read_access(top, ids) == ReadAccess::NoGrant;
+        let mut tops = self.grants.keys().chain(earlier.grants.keys());
+        tops.any(|top| is_refused(self, top) && !(was_enabled && is_refused(earlier, top)))
+    }
+
     /// Whether a grant that has ended was enforced at `path` after the transaction `zxid`, and those
     /// users have no role that had READ there at its end, or has it now.
     pub fn closes_past(&self, path: &str, zxid: Zxid, ids: &[Id]) -> bool {

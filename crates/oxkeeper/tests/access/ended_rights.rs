@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use proto::OpCode;
 use testkit::client::request;
 
-use super::command::{as_super, oxkeeper, try_as_super};
+use super::command::{as_super, oxkeeper};
 use super::site::{Login, Place, Setup, Site};
 
 const REVOKE: &str = "user revoke alice --role vault";
@@ -68,7 +68,9 @@ fn only_a_client_that_loses_a_watch_is_disconnected_and_the_watch_then_fires() {
     recursive.call(OpCode::AddWatch, &request::path_version(Some("/"), 1)).unwrap();
     unaffected.get_children("/", true).unwrap();
     unaffected.get_data("/vault/own", true).unwrap();
-    as_super(&[REVOKE]);
+    let mut stranger = site.client(Login::Anonymous, Place::Remote);
+    stranger.call(OpCode::AddWatch, &request::path_version(Some("/"), 1)).unwrap();
+    as_super(&[REVOKE, "set /vault/a new", "set /vault/own new", "create /vault/b"]);
     for mut client in [data, children, recursive] {
         client.wait_closed().unwrap();
     }
@@ -81,18 +83,22 @@ fn only_a_client_that_loses_a_watch_is_disconnected_and_the_watch_then_fires() {
         assert_eq!(again.events().len(), 2);
     }
     unaffected.ping().unwrap();
+    stranger.ping().unwrap();
+    assert_eq!((unaffected.events().len(), stranger.events().len()), (1, 0));
 }
 
 #[test]
-fn a_dry_run_names_a_client_that_only_waits() {
-    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
-    let mut client = site.client(Login::Anonymous, Place::Remote);
-    client.exists("/app/flag", true).unwrap();
-    as_super(&["role grant app --path /app --permissions r", "access enable --dry-run --for 0s"]);
-    site.wait_until("it is named", || {
-        try_as_super("access status").unwrap().contains("read in /app")
-    });
-    client.ping().unwrap();
+fn a_client_is_disconnected_when_many_events_are_withheld_at_once() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    let mut alice = site.client(Login::Ordinary, Place::Remote);
+    alice.create("/vault", b"", 0).unwrap();
+    alice.call(OpCode::AddWatch, &request::path_version(Some("/vault"), 1)).unwrap();
+    as_super(&[REVOKE]);
+    let create = request::create(Some("/vault/n"), None, Some(&request::open_acl()), 2);
+    let parts =
+        Vec::from_iter((0..5000).map(|_| request::Part::new(OpCode::Create, create.clone())));
+    site.client(Login::Super, Place::Local).multi(&parts).unwrap();
+    alice.wait_closed().unwrap();
 }
 
 #[test]

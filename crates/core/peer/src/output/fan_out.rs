@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
-use proto::{AclList, Id};
+use proto::{AclList, Id, perms};
 use smallvec::SmallVec;
 use tree::{Event, Recipients, WatcherId};
 
@@ -174,7 +174,7 @@ fn cursors(events: &[Event], live_bytes: &Arc<AtomicUsize>) -> Vec<(ConnId, Even
     let cursor = |of_one: &[(WatcherId, List)]| {
         let lists = of_one.iter().rev().map(|(_, list)| list.clone()).collect();
         let (watcher, _) = of_one[0];
-        (ConnId(watcher.0), EventCursor { batch: batch.clone(), lists })
+        (ConnId(watcher.0), EventCursor { batch: batch.clone(), lists, has_withheld: false })
     };
     lists.chunk_by(|(one, _), (other, _)| one == other).map(cursor).collect()
 }
@@ -185,12 +185,19 @@ pub struct EventCursor {
     batch: Arc<EventBatch>,
     /// Sorted by their first event, the earliest last.
     lists: SmallVec<[List; 2]>,
+    has_withheld: bool,
 }
 
 impl EventCursor {
     /// Whether all events were taken.
     pub fn is_empty(&self) -> bool {
         self.lists.is_empty()
+    }
+
+    /// Whether [`EventCursor::take`] has left out an event. While access control is enabled, one
+    /// that the node's ACL hides by itself does not count.
+    pub fn has_withheld(&self) -> bool {
+        self.has_withheld
     }
 
     /// The size of the frames, at most.
@@ -238,6 +245,9 @@ impl EventCursor {
             taken_bytes += event.frame.len();
             if may_read {
                 send(&batch.frames[event.frame.clone()]);
+            } else if !self.has_withheld {
+                self.has_withheld =
+                    !rules.access.is_enabled() || rules.acl_allows(&event.acl, perms::READ, ids);
             }
         }
         taken_bytes
@@ -254,7 +264,11 @@ impl EventCursor {
             advance(&mut self.lists, batch, count);
         }
         lists.reverse();
-        (!lists.is_empty()).then(|| EventCursor { batch: self.batch.clone(), lists })
+        (!lists.is_empty()).then(|| EventCursor {
+            batch: self.batch.clone(),
+            lists,
+            has_withheld: false,
+        })
     }
 }
 

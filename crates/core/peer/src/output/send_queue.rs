@@ -68,6 +68,7 @@ pub struct SendQueue {
     event_bytes: usize,
     /// The largest cursor since `event_bytes` was zero.
     largest_event_bytes: usize,
+    has_withheld: bool,
 }
 
 impl SendQueue {
@@ -141,12 +142,18 @@ impl SendQueue {
                 out.extend_from_slice(frame);
                 on_event(frame.len());
             }));
+            self.has_withheld |= events.has_withheld();
             if events.is_empty() {
                 self.event_bytes -= events.retained_bytes();
                 self.largest_event_bytes = self.largest_event_bytes.min(self.event_bytes);
                 self.parts.pop_front();
             }
         }
+    }
+
+    /// Whether [`EventCursor::has_withheld`] holds for any events that were taken.
+    pub fn has_withheld(&self) -> bool {
+        self.has_withheld
     }
 
     /// The bytes before the first event, for a driver that sends them without a copy.

@@ -145,11 +145,6 @@ impl Watches {
         self.data.len_of(watcher) + self.child.len_of(watcher)
     }
 
-    /// The paths that one watcher watches in any way. A path may occur twice.
-    pub fn paths_of(&self, watcher: WatcherId) -> impl Iterator<Item = &str> {
-        self.data.paths_of(watcher).chain(self.child.paths_of(watcher))
-    }
-
     /// Restores a client's watches after a reconnect. Changes after the client's last zxid fire at
     /// once. As any event, these carry the node's ACL, and use up the watch even if it hides them.
     pub fn set_watches(

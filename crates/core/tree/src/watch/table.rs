@@ -97,12 +97,6 @@ impl Table {
         watch.is_some_and(|watch| watch.modes.has(modes))
     }
 
-    /// The paths that the watcher watches.
-    pub(super) fn paths_of(&self, watcher: WatcherId) -> impl Iterator<Item = &str> {
-        let ids = self.watchers.get(&watcher).into_iter().flat_map(|watched| &watched.paths);
-        ids.map(|(_, id)| &*self.paths[*id].path)
-    }
-
     /// Removes the watch in these modes; false if there was none.
     pub(super) fn remove(&mut self, path: &str, watcher: WatcherId, modes: Modes) -> bool {
         self.paths.find(path).is_some_and(|id| self.remove_from(id, watcher, modes))

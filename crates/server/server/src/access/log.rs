@@ -220,7 +220,7 @@ impl AccessLog {
 }
 
 /// A caller's text in a log line: quoted, escaped and shortened.
-pub(crate) struct Quoted<'a>(pub(crate) &'a str);
+pub(super) struct Quoted<'a>(pub(super) &'a str);
 
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -23,8 +23,8 @@ pub(crate) mod report;
 mod root_acl;
 
 pub use denial::Denial;
+pub(crate) use log::PendingWrite;
 pub use log::{AccessLog, Attempt};
-pub(crate) use log::{PendingWrite, Quoted};
 pub(crate) use password_checks::PasswordChecks;
 pub use password_checks::{POLL_INTERVAL as PASSWORD_POLL, Verdict};
 pub(crate) use passwords::PasswordThrottle;

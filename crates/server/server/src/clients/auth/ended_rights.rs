@@ -1,4 +1,4 @@
-//! Decides which connections to close after a change of users or roles.
+//! Closes the connections whose password has ended, or that miss an event because a right has.
 //!
 //! The protocol cannot tell a waiting client that its events are withheld. A client that connects
 //! again learns it: an ended password fails, and a refused watch fires.
@@ -6,79 +6,78 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use peer::auth::{LostReads, is_outdated_login};
+use peer::auth::is_outdated_login;
+use proto::Id;
 use rbac::{Mode, Table};
 use tracing::warn;
 
-use crate::access::Quoted;
 use crate::clients::connection::state::Conn;
-use crate::shared::Shared;
+use crate::clients::io::inbox::IoMessage;
+use crate::clients::requests::handler::RequestHandler;
 
-/// Examines connections under one table.
-pub(super) struct EndedRights<'a> {
-    shared: &'a Shared,
+/// Marks the connections that lose READ under a new table. It remembers its results, because many
+/// connections are the same users and a table may have thousands of grants.
+pub(super) struct LostReads<'a> {
     table: &'a Arc<Table>,
-    /// The earlier table of the last connection, for which `lost` holds.
+    /// The earlier table for which `results` hold.
     earlier: Arc<Table>,
-    /// The results by the users that a connection was and is, which many connections share.
-    lost: BTreeMap<[Vec<String>; 2], LostReads>,
+    /// The results by the users that a connection was and is.
+    results: BTreeMap<[Vec<String>; 2], bool>,
 }
 
-impl<'a> EndedRights<'a> {
-    pub(super) fn new(shared: &'a Shared, table: &'a Arc<Table>) -> Self {
-        EndedRights { shared, table, earlier: table.clone(), lost: BTreeMap::new() }
+impl<'a> LostReads<'a> {
+    pub(super) fn new(table: &'a Arc<Table>) -> Self {
+        LostReads { table, earlier: table.clone(), results: BTreeMap::new() }
     }
 
-    /// Whether the connection's password has ended, or its right to read a node that it watches.
-    /// The cause is logged. A dry run only records the watch.
-    pub(super) fn must_disconnect(&mut self, conn: &mut Conn) -> bool {
-        let Some(earlier) = conn.logins.replace_table(self.table) else { return false };
+    pub(super) fn mark(&mut self, conn: &mut Conn) {
+        conn.logins.follow(self.table, |earlier| self.ends_reads(earlier, conn.identities.ids()));
+    }
+
+    fn ends_reads(&mut self, earlier: Arc<Table>, ids: &[Id]) -> bool {
+        if !Arc::ptr_eq(&self.earlier, &earlier) {
+            self.earlier = earlier;
+            self.results.clear();
+        }
+        let users =
+            [&self.earlier, self.table].map(|table| table.users(ids).map(str::to_owned).collect());
+        *self.results.entry(users).or_insert_with(|| self.table.ends_reads_of(&self.earlier, ids))
+    }
+}
+
+impl RequestHandler<'_> {
+    /// Closes the connection if it would now fail to log in. All its logins have been checked.
+    pub(super) fn close_if_password_ended(&self, conn: &Conn, table: &Table) {
+        if table.mode() == Mode::Enabled && is_outdated_login(table, conn.identities.ids()) {
+            self.close_for_rights(conn, "its password has ended, or is not that of the stored user; give it the present one");
+        }
+    }
+
+    /// An event was withheld from the connection. One that has lost no right stays open, because a
+    /// close would tell it of each change.
+    #[cold]
+    pub(in crate::clients) fn event_withheld(&self, conn: &mut Conn) {
+        // The announcement of the table that has withheld it may be yet to come.
+        LostReads::new(&self.shared.rules.access.table()).mark(conn);
+        if conn.logins.take_lost_reads() {
+            self.close_for_rights(
+                conn,
+                "it may no longer read a node that it watches; see oxkeeper access status",
+            );
+        }
+    }
+
+    fn close_for_rights(&self, conn: &Conn, cause: &str) {
         // The admin port checks its callers with each request.
         if conn.identities.http_origin().is_some() {
-            return false;
+            return;
         }
-        let ids = conn.identities.ids();
-        let cause = if self.table.mode() == Mode::Enabled && is_outdated_login(self.table, ids) {
-            "its password has ended, or is not that of the stored user; give it the present one"
-                .to_owned()
-        } else if let Some(path) = self.silenced_watch(conn, earlier) {
-            if self.table.mode() == Mode::DryRun {
-                self.shared.rules.record_refusal(ids, "read", self.table.protected_top(&path));
-                return false;
-            }
-            format!(
-                "it may no longer read {}, which it watches; see oxkeeper access explain",
-                Quoted(&path)
-            )
-        } else {
-            return false;
-        };
         warn!(
             "Disconnecting session {} of {}: {cause}",
             conn.session_text(),
             net::java_address(conn.address)
         );
-        true
-    }
-
-    fn silenced_watch(&mut self, conn: &Conn, earlier: Arc<Table>) -> Option<String> {
-        if !Arc::ptr_eq(&self.earlier, &earlier) {
-            self.earlier = earlier;
-            self.lost.clear();
-        }
-        let ids = conn.identities.ids();
-        let users =
-            [&self.earlier, self.table].map(|table| table.users(ids).map(str::to_owned).collect());
-        let lost = self
-            .lost
-            .entry(users)
-            .or_insert_with(|| LostReads::new(&self.earlier, self.table, ids));
-        if lost.is_empty() {
-            return None;
-        }
-        let tree = self.shared.tree();
-        lost.find_watched(&tree, &self.shared.watches(), conn.id.watcher(), |path, acl| {
-            self.shared.rules.loses_read(&self.earlier, self.table, path, acl, ids)
-        })
+        // A drain delivers the reply to an administrator who has changed its own password.
+        self.clients.send(conn.id.io(), IoMessage::Drain(conn.id));
     }
 }

@@ -3,10 +3,9 @@
 use proto::Id;
 use rbac::{Mode, Table, USER_SCHEME};
 
-use super::ended_rights::EndedRights;
+use super::ended_rights::LostReads;
 use crate::access::Verdict;
 use crate::clients::connection::state::Conn;
-use crate::clients::io::inbox::IoMessage;
 use crate::clients::io::thread::IoThread;
 use crate::clients::requests::handler::RequestHandler;
 
@@ -85,15 +84,15 @@ impl IoThread<'_> {
     /// A password has been hashed, which some connections may wait for.
     pub(in crate::clients) fn passwords_checked(&mut self) {
         let table = self.shared.rules.access.table();
-        let mut ended = EndedRights::new(self.shared, &table);
+        let mut lost_reads = LostReads::new(&table);
         for id in std::mem::take(&mut self.unchecked_logins) {
             let Some(conn) = self.conns.get_mut(&id) else { continue };
             let was_unverified = conn.logins.is_unverified();
-            if !self.handler.check_logins(conn, &table) {
+            lost_reads.mark(conn);
+            if self.handler.check_logins(conn, &table) {
+                self.handler.close_if_password_ended(conn, &table);
+            } else {
                 self.unchecked_logins.push(id);
-            } else if ended.must_disconnect(conn) {
-                // A drain delivers the reply to an administrator who has changed its own password.
-                self.clients.send(id.io(), IoMessage::Drain(id));
             }
             if was_unverified && !conn.logins.is_unverified() {
                 self.mark_dirty(id);

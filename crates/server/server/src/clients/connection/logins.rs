@@ -20,6 +20,8 @@ pub(in crate::clients) struct Logins {
     is_unverified: bool,
     /// The users and roles under which the connection began, or was last examined for ended rights.
     table: Option<Arc<Table>>,
+    /// A change of users or roles may have taken READ from the connection.
+    has_lost_reads: bool,
 }
 
 impl Logins {
@@ -62,9 +64,21 @@ impl Logins {
         self.table.get_or_insert_with(|| table.clone());
     }
 
-    /// Moves on to `table`, and returns the earlier one.
-    pub(crate) fn replace_table(&mut self, table: &Arc<Table>) -> Option<Arc<Table>> {
-        self.table.replace(table.clone())
+    /// Moves on to `table`. `ends_reads` gets the earlier one, and says whether the change takes READ
+    /// from the connection.
+    pub(crate) fn follow(
+        &mut self,
+        table: &Arc<Table>,
+        ends_reads: impl FnOnce(Arc<Table>) -> bool,
+    ) {
+        let earlier =
+            self.table.replace(table.clone()).filter(|earlier| !Arc::ptr_eq(earlier, table));
+        self.has_lost_reads = self.has_lost_reads || earlier.is_some_and(ends_reads);
+    }
+
+    /// Whether the connection may have lost READ since it began, or since the last call.
+    pub(crate) fn take_lost_reads(&mut self) -> bool {
+        std::mem::take(&mut self.has_lost_reads)
     }
 
     /// The SASL exchange, which `begin` starts for the first token.

@@ -166,6 +166,9 @@ impl IoThread<'_> {
                 conn.stats.sent += 1;
                 self.handler.local_stats.event(frame.len());
             });
+            if events.has_withheld() {
+                self.handler.event_withheld(conn);
+            }
             self.memory.update(conn);
         } else {
             if !conn.readiness.is_blocked() {

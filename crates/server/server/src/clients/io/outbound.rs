@@ -84,8 +84,9 @@ impl IoThread<'_> {
         let limit = turn_bytes + TURN_BYTES / 8;
         let mut socket = LimitedWriter { socket: &conn.socket, left: limit };
         let direct = conn.tls.is_none().then(|| conn.out.write_shared(turn_bytes, &mut socket));
+        let mut has_withheld = false;
         let flushed = direct.flatten().unwrap_or_else(|| {
-            conn.out.refill(turn_bytes, &self.shared.rules, |bytes| {
+            has_withheld = conn.out.refill(turn_bytes, &self.shared.rules, |bytes| {
                 conn.stats.sent += 1;
                 self.handler.local_stats.event(bytes);
             });
@@ -95,6 +96,9 @@ impl IoThread<'_> {
             }
         });
         let left = socket.left;
+        if has_withheld {
+            self.handler.event_withheld(conn);
+        }
         if left < limit {
             conn.activity.sent(now_ms);
             self.handler.account_sent(conn, limit - left);

@@ -90,15 +90,23 @@ impl SendBuffer {
     }
 
     /// Fills `ready` up to about `bytes`. `on_event` gets the size of each event that is added.
-    pub(super) fn refill(&mut self, bytes: usize, rules: &Rules, on_event: impl FnMut(usize)) {
-        let Some(queue) = &mut self.queue else { return };
+    /// Returns [`SendQueue::has_withheld`].
+    pub(super) fn refill(
+        &mut self,
+        bytes: usize,
+        rules: &Rules,
+        on_event: impl FnMut(usize),
+    ) -> bool {
+        let Some(queue) = &mut self.queue else { return false };
         let room = bytes.saturating_sub(self.ready.len());
         let queued = queue.owned_bytes() + queue.shared_bytes() + queue.event_bytes();
         self.ready.buffer().reserve(room.min(queued));
         queue.take(room, rules, self.ready.buffer(), on_event);
+        let has_withheld = queue.has_withheld();
         if queue.is_empty() {
             self.queue = None;
         }
+        has_withheld
     }
 
     pub(in crate::clients) fn is_empty(&self) -> bool {
