@@ -87,13 +87,16 @@ done
 
 ZOO_LOG_DIR="${ZOO_LOG_DIR:-$ZOOKEEPER_PREFIX/logs}"
 
-# Prints the program's path: told, installed, on the PATH, or freshly built.
+# Prints the program's path: told, installed, on the PATH, beside this file, or freshly built.
 find_oxkeeper() {
-  local candidate on_path=()
+  local candidate own_file on_path=()
+  # An init script may source this file, or a link to it, without setting ZOOBINDIR.
+  own_file="$(readlink -f "${BASH_SOURCE[0]}" 2> /dev/null)" || own_file="${BASH_SOURCE[0]}"
   while IFS= read -r candidate; do
     on_path+=("$candidate")
   done <<< "$(type -aP oxkeeper)"
-  for candidate in "$OXKEEPER_BIN" "$ZOOKEEPER_PREFIX/lib/oxkeeper" "$ZOOKEEPER_PREFIX/bin/oxkeeper" "${on_path[@]}"; do
+  for candidate in "$OXKEEPER_BIN" "$ZOOKEEPER_PREFIX/lib/oxkeeper" "$ZOOKEEPER_PREFIX/bin/oxkeeper" "${on_path[@]}" \
+    "${own_file%/*}"/../{lib,bin}/oxkeeper; do
     # The launcher script bin/oxkeeper is not the program.
     if [ -f "$candidate" ] && [ -x "$candidate" ] &&
       ! head -c 200 "$candidate" 2> /dev/null | grep -qa '^# oxkeeper launcher'; then

@@ -381,7 +381,7 @@ last_error() {
 }
 
 status() {
-  local isSSL=false mode problems tlsDir securePort
+  local isSSL=false answer mode="" problems tlsDir securePort
   securePort="$(config_get secureClientPort)"
   problems="$(diagnose 2>&1)"
   [ -z "$problems" ] || printf '%s\n' "$problems" >&2
@@ -407,8 +407,11 @@ status() {
   fi
   echo "Client port found: $clientPort. Client address: $clientPortAddress. Client SSL: $isSSL."
   # The last word is given for TLS only.
-  mode="$("$OXKEEPER" 4lw "$clientPortAddress" "$clientPort" srvr ${isSSL/false/} 2> /dev/null | grep Mode)"
+  answer="$("$OXKEEPER" 4lw "$clientPortAddress" "$clientPort" srvr ${isSSL/false/} 2>&1)" &&
+    mode="$(printf '%s\n' "$answer" | grep Mode)"
   if [ -z "$mode" ]; then
+    # After a TLS error the server may well be running.
+    [[ "$answer" != *TLS* && "$answer" != *[Cc]ertificate* ]] || note "${answer#oxkeeper 4lw: }"
     [ "$isSSL" = true ] && secure_port_note
     [ -n "$problems" ] || last_error
     echo "Error contacting service. It is probably not running."

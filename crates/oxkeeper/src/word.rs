@@ -8,6 +8,8 @@ use serde_json::json;
 
 /// The timeout of Java's tool.
 const TIMEOUT: Duration = Duration::from_secs(5);
+/// The first byte of the record with which a TLS port refuses plain text.
+const TLS_ALERT: char = '\u{15}';
 
 #[derive(Debug, Args)]
 pub(crate) struct Command {
@@ -27,10 +29,9 @@ impl Command {
         let (word, is_secure) = match (&self.args[..], Word::from_args(&self.args)) {
             ([word], _) => (word.clone(), false),
             (_, Some(Ok(word))) if !has_options && !output.is_json => return word.run(&[]),
-            (_, Some(Ok(Word { host, port, word, secure }))) => {
-                let host = if host.contains(':') { format!("[{host}]") } else { host };
-                self.target.settings.servers.push(format!("{host}:{port}"));
-                (word, secure.eq_ignore_ascii_case("true"))
+            (_, Some(Ok(word))) => {
+                self.target.settings.servers.push(word.address());
+                (word.word, word.secure.eq_ignore_ascii_case("true"))
             }
             (_, problem) => {
                 let usage = || "give WORD, or HOST PORT WORD".to_owned();
@@ -119,7 +120,28 @@ impl Word {
         let is_secure = self.secure.eq_ignore_ascii_case("true");
         let tls = is_secure.then(|| command_line::tls_for_words(flags)).transpose();
         let tls = tls.map_err(|error| format!("cannot set up TLS: {error}"))?;
-        net::ask_word_with(&self.host, self.port, &self.word, TIMEOUT, tls)
-            .map_err(|error| error.to_string())
+        let answer = net::ask_word_with(&self.host, self.port, &self.word, TIMEOUT, tls);
+        let has_alert = answer.as_ref().is_ok_and(|text| text.starts_with(TLS_ALERT));
+        let was_closed =
+            answer.as_ref().map_or_else(|error| !error.is_unreachable(), String::is_empty);
+        if !is_secure && (has_alert || was_closed && self.speaks_tls()) {
+            return Err(format!(
+                "{} uses TLS; pass --tls-dir or --cacert, or add the argument true for the key \
+                 stores in CLIENT_JVMFLAGS",
+                self.address()
+            ));
+        }
+        answer.map_err(|error| error.to_string())
+    }
+
+    fn speaks_tls(&self) -> bool {
+        let Ok(servers) = parse_servers(&self.address()) else { return false };
+        let Some(server) = servers.first() else { return false };
+        matches!(block_on(async { Ok(command_line::speaks_tls(server).await) }), Ok(Some(true)))
+    }
+
+    fn address(&self) -> String {
+        let Word { host, port, .. } = self;
+        if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
     }
 }

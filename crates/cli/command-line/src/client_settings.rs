@@ -9,6 +9,7 @@ use std::sync::Arc;
 use client::{Credentials, Identity, KerberosLogin, Tickets};
 use config::{Krb5Conf, LoginFileError, Origin, SystemProperties, login_config};
 use ops::Failure;
+use ops::trust::{fall_back_to_system, system_bundle};
 use tls::rustls::ClientConfig;
 use tls::{Family, Password, Settings, StoreFile, StoreKind};
 
@@ -118,17 +119,6 @@ fn settings(words: &[String], file: Option<&str>) -> Result<SystemProperties, Se
     Ok(settings)
 }
 
-/// The certificate authorities of this machine.
-fn system_bundle() -> Option<PathBuf> {
-    let usual = [
-        "/etc/ssl/certs/ca-certificates.crt",
-        "/etc/pki/tls/certs/ca-bundle.crt",
-        "/etc/ssl/cert.pem",
-    ];
-    let named = std::env::var_os("SSL_CERT_FILE").map(PathBuf::from);
-    named.or_else(|| usual.into_iter().map(PathBuf::from).find(|path| path.is_file()))
-}
-
 /// Reports unusable TLS files on standard error, because commands have no log.
 pub(crate) fn report_reload(error: &tls::ReloadError) {
     let _ = writeln!(io::stderr(), "{error}");
@@ -200,6 +190,7 @@ pub fn tls_for_words(words: &[String]) -> Result<Arc<ClientConfig>, tls::Error> 
     let dir = std::env::var(addressing::TLS_DIR_VARIABLE).ok();
     let dir = |name: &str| dir.as_deref().filter(|_| name == tls::folder::PROPERTY);
     let mut settings = Settings::read(Family::Clients, |name| settings.value(name).or(dir(name)))?;
+    fall_back_to_system(&mut settings);
     settings.checks_server_names = false;
     tls::client_config(&settings)
 }

@@ -30,6 +30,7 @@ pub use ops::{
 pub use output::{Output, write_stdout};
 pub use progress::Progress;
 pub use runtime::block_on;
+pub use tls_probe::speaks_tls;
 pub use usage::exit_with_usage;
 pub use values::{
     count, duration, duration_with_unit, local_dir, positive_count, positive_duration, size,

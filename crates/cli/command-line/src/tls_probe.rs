@@ -15,7 +15,7 @@ const ALERT: u8 = 21;
 const HANDSHAKE: u8 = 22;
 
 /// Whether a port answers a TLS handshake; `None` if it cannot be reached, or stays silent.
-pub(crate) async fn speaks_tls(server: &Server) -> Option<bool> {
+pub async fn speaks_tls(server: &Server) -> Option<bool> {
     let server = server.clone();
     tokio::task::spawn_blocking(move || probe(&server)).await.ok()?
 }

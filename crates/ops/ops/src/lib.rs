@@ -24,6 +24,7 @@ pub mod reports;
 pub mod runtime;
 pub mod subtree;
 mod text;
+pub mod trust;
 
 pub use backoff::Backoff;
 pub use failure::{Failure, FailureKind, code_name, exit_code};

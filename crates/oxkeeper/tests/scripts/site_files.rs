@@ -1,6 +1,8 @@
 //! The files that a site brings along from Java: environment, JAAS, logging, data.
 
 use std::fs;
+use std::os::unix::fs::symlink;
+use std::process::Command;
 
 use testkit::process::free_port;
 
@@ -176,4 +178,50 @@ fn sequence_numbers_wrap_and_survive_a_restart() {
         assert!(!site.out_file().contains("digest"), "{}", site.out_file());
         site.installed.succeed("zkServer.sh", &["stop"]);
     }
+}
+
+#[test]
+fn an_init_script_sources_the_environment_without_naming_its_folder() {
+    let installed = Installed::new();
+    fs::create_dir(installed.path("lib")).unwrap();
+    symlink(testkit::program!(), installed.path("lib/oxkeeper")).unwrap();
+    symlink(installed.path("bin/zkEnv.sh"), installed.path("link.sh")).unwrap();
+    for file in ["bin/zkEnv.sh", "link.sh"] {
+        let mut shell = Command::new("bash");
+        shell.args(["-ec", r#". "$0"; echo on"#]).arg(installed.path(file));
+        let output = shell.env_clear().env("PATH", "/usr/bin:/bin").output().unwrap();
+        assert_eq!(output.stdout, b"on\n", "{output:?}");
+    }
+}
+
+/// A running server with a TLS folder, which asks for no client certificate.
+fn site_with_tls() -> Site {
+    let site = Site::new("oxkeeper.tls.dir=@/tls/localhost\nssl.clientAuth=none");
+    let dir = site.installed.path("tls");
+    site.installed
+        .succeed("oxkeeper", &["tls", "init", "--hosts", "localhost", dir.to_str().unwrap()]);
+    site.start();
+    site
+}
+
+#[test]
+fn status_trusts_the_machine_if_the_folder_has_no_authority() {
+    let site = site_with_tls();
+    site.write("tls/localhost/ca.crt", "");
+    let untrusted = site.installed.run("zkServer.sh", &["status"]);
+    let notes = String::from_utf8_lossy(&untrusted.stderr);
+    assert!(!untrusted.status.success() && notes.contains("certificate"), "{notes}");
+    site.write("conf/java.env", "export SSL_CERT_FILE=@/tls/ca.crt");
+    site.installed.succeed("zkServer.sh", &["status"]);
+    fs::remove_file(site.installed.path("tls/localhost/ca.crt")).unwrap();
+    site.installed.succeed("zkServer.sh", &["status"]);
+}
+
+#[test]
+fn a_plain_word_at_a_tls_port_fails() {
+    let site = site_with_tls();
+    let (host, port) = site.address.split_once(':').unwrap();
+    let output = site.installed.run("oxkeeper", &["4lw", host, port, "srvr"]);
+    assert!(!output.status.success() && output.stdout.is_empty(), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("uses TLS"), "{output:?}");
 }
