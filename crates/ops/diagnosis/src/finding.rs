@@ -1,10 +1,14 @@
 //! What a check reports: the problem, its severity and the next step.
 
+use std::borrow::Borrow;
 use std::fmt::Display;
 
 use serde::Serialize;
 
 use crate::repair::Repair;
+
+/// Stands between an observation and the candidates for its cause.
+const POSSIBLE_CAUSES: &str = ". Possible causes: ";
 
 /// The severity of a finding, in report order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -47,6 +51,25 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// [`Finding::what`] without the possible causes.
+    pub(crate) fn observation(&self) -> &str {
+        self.what.split_once(POSSIBLE_CAUSES).map_or(&self.what, |(observation, _)| observation)
+    }
+
+    /// The candidates for its cause, if that is unknown.
+    pub(crate) fn possible_causes(&self) -> Option<&str> {
+        self.what.split_once(POSSIBLE_CAUSES).map(|(_, causes)| causes)
+    }
+
+    /// Whether `other` says the same about another place.
+    pub(crate) fn is_like(&self, other: &Finding) -> bool {
+        let has_same_causes =
+            self.possible_causes().is_some() && self.possible_causes() == other.possible_causes();
+        self.check == other.check
+            && self.weight == other.weight
+            && (self.what == other.what || has_same_causes)
+    }
+
     /// Cause and fix on one line, for a log or standard error.
     pub fn summary(&self) -> String {
         let mut line = format!("{}: {}.", self.place, self.what);
@@ -102,6 +125,13 @@ impl Problem {
             self.0.next = cure;
             self.0.cures = true;
         }
+        self
+    }
+
+    /// Adds the candidates for a cause that the evidence does not show.
+    pub(crate) fn possible_causes(mut self, causes: &[impl Borrow<str>]) -> Self {
+        self.0.what += POSSIBLE_CAUSES;
+        self.0.what += &causes.join("; ");
         self
     }
 

@@ -7,6 +7,8 @@
 //! Invariant: a diagnosis changes nothing. Recovery runs on an in-memory overlay, servers get only
 //! cheap read-only queries, and only `--fix`, `--set` and `--move` write, after a backup.
 //!
+//! Invariant: a finding states a cause only with evidence, and otherwise lists the possible ones.
+//!
 //! Invariant: a suggested command either removes the fault and keeps the data, or changes nothing
 //! that a server uses. The tests run each one.
 

@@ -1,5 +1,6 @@
 //! The findings of one diagnosis, and its exit code.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::Serialize;
@@ -73,21 +74,15 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for finding in &self.findings {
-            let weight = match finding.weight {
-                Severity::Broken => "BROKEN",
-                Severity::Risk => "RISK  ",
-                Severity::Hint => "HINT  ",
-            };
-            writeln!(f, "{weight}  {}  {}", finding.check, finding.place)?;
-            writeln!(f, "        {}", finding.what)?;
-            writeln!(f, "        why:  {}", finding.why)?;
-            if let Some(fix) = &finding.fix {
-                writeln!(f, "        fix:  {fix}")?;
-            }
-            writeln!(f, "        next: {}\n", finding.next)?;
+        let groups = groups(&self.findings);
+        let (security, others): (Vec<_>, Vec<_>) =
+            groups.iter().partition(|group| checks::SECURITY.contains(&group[0].check));
+        others.iter().try_for_each(|group| write_group(f, group))?;
+        if !security.is_empty() {
+            writeln!(f, "Security:\n")?;
         }
-        let count = |weight| self.findings.iter().filter(|found| found.weight == weight).count();
+        security.iter().try_for_each(|group| write_group(f, group))?;
+        let count = |weight| groups.iter().filter(|group| group[0].weight == weight).count();
         writeln!(f, "Looked at {}.", self.looked_at.join(", "))?;
         for missed in &self.not_seen {
             writeln!(f, "Not checked: {missed}.")?;
@@ -103,4 +98,46 @@ impl fmt::Display for Report {
             (broken, risks) => write!(f, "{broken} broken, {risks} at risk, {hints}."),
         }
     }
+}
+
+/// Puts together the findings that say the same about different places. No group is empty.
+fn groups(findings: &[Finding]) -> Vec<Vec<&Finding>> {
+    let mut groups: Vec<Vec<&Finding>> = Vec::new();
+    for finding in findings {
+        match groups.iter_mut().find(|group| group[0].is_like(finding)) {
+            Some(group) => group.push(finding),
+            None => groups.push(vec![finding]),
+        }
+    }
+    groups
+}
+
+fn write_group(f: &mut fmt::Formatter<'_>, group: &[&Finding]) -> fmt::Result {
+    let first = group[0];
+    let weight = match first.weight {
+        Severity::Broken => "BROKEN",
+        Severity::Risk => "RISK  ",
+        Severity::Hint => "HINT  ",
+    };
+    let places = distinct(group.iter().map(|finding| finding.place.as_str()));
+    writeln!(f, "{weight}  {}  {}", first.check, places.join(", "))?;
+    for observation in distinct(group.iter().map(|finding| finding.observation())) {
+        writeln!(f, "        {observation}")?;
+    }
+    if let Some(causes) = first.possible_causes() {
+        writeln!(f, "        possible causes: {causes}")?;
+    }
+    writeln!(f, "        why:  {}", first.why)?;
+    for fix in distinct(group.iter().filter_map(|finding| finding.fix.as_deref())) {
+        writeln!(f, "        fix:  {fix}")?;
+    }
+    for next in distinct(group.iter().map(|finding| finding.next.as_str())) {
+        writeln!(f, "        next: {next}")?;
+    }
+    writeln!(f)
+}
+
+fn distinct<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut seen = BTreeSet::new();
+    texts.filter(|text| seen.insert(*text)).collect()
 }

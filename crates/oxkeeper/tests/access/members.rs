@@ -90,6 +90,14 @@ fn an_enabled_ensemble_outlasts_restarts_and_keeps_java_out() {
     let has_reason = |id| ensemble.output(id).contains("would let everybody in");
     wait_until("the leader names the reason", || has_reason(1) || has_reason(2));
     assert_eq!(ensemble.mode(3), None);
+    let servers = [1, 2, 3].map(|id| ensemble.addr(id).to_string()).join(",");
+    let mut doctor =
+        crate::program::oxkeeper(&["doctor", "--seconds", "60", "--admin-port", "1", &servers]);
+    let report = String::from_utf8(doctor.output().unwrap().stdout).unwrap();
+    assert!(
+        report.contains("access control is enabled") && report.contains("root-open"),
+        "{report}"
+    );
     at(&ensemble, 1, "access disable --yes").unwrap();
     ensemble.wait_until_all_serve().unwrap();
 }

@@ -6,7 +6,7 @@ mod timeline;
 use std::fmt::Display;
 use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use command_line::{Failure, Output, Settings, TargetArgs};
 use config::SystemProperties;
@@ -209,7 +209,9 @@ fn examine(args: &Args) -> io::Result<u8> {
     }
     let admin_port = args.admin_port.or(named.admin_port).unwrap_or(ADMIN_PORT);
     let request = Request { targets, admin_port, time, system: "/".into() };
-    let evidence = Evidence::gather_with(&request, named.tls)?;
+    let until = Instant::now() + time;
+    let mut evidence = Evidence::gather_with(&request, named.tls)?;
+    evidence.ask_protection(&request, until);
     let mut report = match &args.only {
         Some(name) => Report::of_check(&evidence, name),
         None => Report::new(&evidence),

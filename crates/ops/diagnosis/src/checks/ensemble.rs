@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use storage::Condition;
 
+use super::joining;
 use super::myid::ADD_LINES;
 use super::network::open_ports;
 use super::repairs::DISPUTE_FIX;
@@ -68,8 +69,9 @@ pub(super) fn no_leader(evidence: &Evidence) -> Vec<Problem> {
         return Vec::new();
     };
     let members = evidence.members();
-    let mut what =
-        format!("{up} of {voters} voters are running, but they have not formed a quorum");
+    let is_certain = members.iter().all(|member| member.is_known_to_run() || !member.is_running());
+    let are = if is_certain { "are" } else { "seem to be" };
+    let what = format!("{up} of {voters} voters {are} running, but they have not formed a quorum");
     if let Some(found) =
         evidence.servers.iter().find_map(|server| reported(evidence, server, &what))
     {
@@ -89,21 +91,20 @@ pub(super) fn no_leader(evidence: &Evidence) -> Vec<Problem> {
     {
         ports =
             members.iter().filter_map(|member| Some(member.port(Purpose::Quorum)?.port)).collect();
-        what += "; their election ports can be reached, so their quorum ports are blocked, or \
-                 their data is damaged, lost or of different ensembles";
     }
     let fix = format!(
         "Read their logs: one that names the data also names the remedy, such as `oxkeeper \
-         accept-data-loss`. Otherwise, for the other servers, {}.",
+         accept-data-loss`. If a port is blocked, {}.",
         open_ports(&ports, "every host")
     );
     let next = probe_port(&first.host, ports.first().copied().unwrap_or(first.port));
-    vec![Problem::new(Severity::Broken, first.address(), what, next).fix(fix)]
+    let found = Problem::new(Severity::Broken, first.address(), what, next);
+    vec![found.possible_causes(&joining::possible_causes(evidence)).fix(fix)]
 }
 
-/// The symptom `what` with the cause that the server names, if it does.
+/// The symptom `what` with its cause, if the server names one or is shut out.
 fn reported(evidence: &Evidence, server: &Server, what: &str) -> Option<Problem> {
-    let reason = server.wait_reason.as_ref()?;
+    let Some(reason) = &server.wait_reason else { return joining::barred(evidence, server, what) };
     let (cause, fix) = reason.split_once(". ").unwrap_or((reason, DATA_FIX));
     let next = evidence.installation.query(server, "srvr");
     let found = Problem::new(Severity::Broken, server.address(), format!("{what}: {cause}"), next);
@@ -123,7 +124,11 @@ pub(super) fn no_quorum(evidence: &Evidence) -> Vec<Problem> {
     let name = |member: &MemberState<'_>| {
         let port = member.port(Purpose::Election)?;
         let name = format!("server {} at {}:{}", member.id, port.host, port.port);
-        Some((format!("{name} ({})", port.reach), probe_port(&port.host, port.port)))
+        let state = match &port.other_program {
+            Some(owner) => format!("taken by {owner}"),
+            None => port.reach.to_string(),
+        };
+        Some((format!("{name} ({state})"), probe_port(&port.host, port.port)))
     };
     let mut missing: Vec<(String, String)> = missing.filter_map(name).collect();
     if members.is_empty() {
@@ -142,7 +147,7 @@ pub(super) fn no_quorum(evidence: &Evidence) -> Vec<Problem> {
     let mut fix = "Start the other servers.".to_owned();
     if evidence.hosts.is_empty() || evidence.hosts.iter().any(|host| !host.is_local) {
         let open = open_ports(&member_ports(evidence), "every host");
-        fix += &format!(" If they are running, {open}.");
+        fix += &format!(" If they are running, check their addresses, and {open}.");
     }
     fix += " If they are lost for good, see `oxkeeper member recover --help`.";
     let running = members.iter().find(|member| member.is_running());
@@ -158,7 +163,6 @@ pub(super) fn not_serving(evidence: &Evidence) -> Vec<Problem> {
     if reasons.iter().any(|found| !found.is_empty()) {
         return Vec::new();
     }
-    let is_idle = |server: &&Server| server.is_zookeeper() && !server.is_serving();
     let found = |server: &Server| {
         if let Some(found) = reported(evidence, server, "it is running but does not serve clients")
         {
@@ -172,9 +176,9 @@ pub(super) fn not_serving(evidence: &Evidence) -> Vec<Problem> {
             what,
             evidence.installation.query(server, "srvr"),
         )
-        .fix("If that lasts, its .out file shows which server it cannot reach.")
+        .fix("If that lasts, its .out file says why.")
     };
-    evidence.servers.iter().filter(is_idle).map(found).collect()
+    evidence.servers.iter().filter(|server| server.is_idle()).map(found).collect()
 }
 
 /// A server that is running outside a quorum that is serving.
@@ -185,16 +189,22 @@ pub(super) fn cut_off(evidence: &Evidence) -> Vec<Problem> {
     let is_leader =
         |member: &&MemberState<'_>| member.server.is_some_and(|its| std::ptr::eq(its, leader));
     let quorum = members.iter().find(is_leader).and_then(|member| member.port(Purpose::Quorum));
-    let cut_off = servers.iter().filter(|server| server.is_zookeeper() && !server.is_serving());
+    let cut_off = servers.iter().filter(|server| server.is_idle());
     let found = |server: &&Server| {
-        let what = format!(
-            "it is running but has not joined the quorum that {} leads: it is still \
-             synchronizing, or connections between them are blocked",
-            leader.address()
+        let what =
+            format!("it is running but has not joined the quorum that {} leads", leader.address());
+        if let Some(found) = joining::barred(evidence, server, &what) {
+            return found;
+        }
+        let fix = format!(
+            "If that lasts, read its log and that of {}. If a port is blocked, {}.",
+            leader.address(),
+            open_ports(&member_ports(evidence), "every host")
         );
-        let fix = format!("If that lasts, {}.", open_ports(&member_ports(evidence), "every host"));
         let probe = probe_port(&leader.host, quorum.map_or(2888, |port| port.port));
-        Problem::new(Severity::Broken, server.address(), what, on(&server.host, &probe)).fix(fix)
+        Problem::new(Severity::Broken, server.address(), what, on(&server.host, &probe))
+            .possible_causes(&joining::possible_causes(evidence))
+            .fix(fix)
     };
     cut_off.map(found).collect()
 }
@@ -246,6 +256,7 @@ pub(super) fn not_synced(evidence: &Evidence) -> Vec<Problem> {
                 what,
                 evidence.installation.query(leader, "mntr"),
             )
+            .possible_causes(&joining::possible_causes(evidence))
         })
     };
     leaders.iter().filter_map(found).collect()

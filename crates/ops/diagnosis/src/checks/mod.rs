@@ -7,6 +7,7 @@ mod ensemble;
 mod files;
 mod health;
 mod hostnames;
+mod joining;
 mod limits;
 mod machine;
 mod myid;
@@ -15,6 +16,7 @@ mod owners;
 mod paths;
 mod ports;
 mod repairs;
+mod security;
 mod server_list;
 mod servers;
 mod settings;
@@ -64,6 +66,10 @@ pub(crate) const NETWORK: &[&str] = &[
     "election-port",
     "quorum-port",
 ];
+
+/// The checks in the report's section on security.
+pub(crate) const SECURITY: &[&str] =
+    &["root-open", "quorum-plain", "clients-plain", "tls-optional"];
 
 /// An error's message without its advice, because a finding has its own.
 fn cause(error: &impl ToString) -> String {

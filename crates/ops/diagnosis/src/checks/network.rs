@@ -2,12 +2,22 @@
 
 use std::collections::BTreeSet;
 
+use super::joining;
 use crate::evidence::{Evidence, MemberState, PeerPort, Purpose, Reach, Server};
 use crate::finding::{Problem, Severity};
-use crate::shell::{on, probe_port};
+use crate::shell::{on, probe_port, show_listener};
 
 /// More skew than the one-second resolution and a slow response can explain.
 const CLOCK_SKEW_MAX_MS: i64 = 3000;
+
+const STOPPED: &str = "it is not running";
+const OTHER_ADDRESS: &str = "it listens on another address or port";
+const REJECTED: &str = "a firewall rejects connections";
+const BLOCKED: &str = "a firewall blocks it";
+/// Why a port is silent although its host is up.
+const FILTERED: &[&str] = &[BLOCKED, "its listener hangs with a full backlog"];
+/// Why a port is silent if nothing is known about its host.
+const UNREACHABLE: &[&str] = &["its host is down", "the address or the route is wrong", BLOCKED];
 
 /// The fix for blocked ports. Which tool filters them cannot be seen from outside.
 pub(super) fn open_ports(ports: &[u16], host: &str) -> String {
@@ -42,27 +52,40 @@ pub(super) fn unreachable(evidence: &Evidence) -> Vec<Problem> {
     }
     let found = |server: &&Server| {
         let member = member_at(&members, server);
+        if let Some(found) = member.and_then(displaced) {
+            return found;
+        }
         let mut ports = vec![server.port];
         ports.extend(member.iter().flat_map(|member| &member.ports).map(|port| port.port));
         let who = member
             .map_or_else(|| "the server".to_owned(), |member| format!("server {}", member.id));
-        let cause = if server.reach.is_filtered() {
-            "its host is down, or a firewall blocks it"
+        let causes = if server.reach.is_filtered() {
+            UNREACHABLE
         } else {
-            "it is not running, or a firewall rejects connections"
+            &[STOPPED, OTHER_ADDRESS, REJECTED]
         };
-        let what = format!("{who} cannot be reached ({}): {cause}", server.reach);
-        let fix = format!("Start it. If it is running, {}.", open_ports(&ports, &server.host));
+        let what = format!("{who} cannot be reached ({})", server.reach);
+        let fix = format!("Start it. If a port is blocked, {}.", open_ports(&ports, "its host"));
         let probe = probe_port(&server.host, server.port);
         let cure = member
             .filter(|member| member.looks_stopped())
             .and_then(|member| start(evidence, member));
         Problem::new(Severity::Broken, server.address(), what, probe)
+            .possible_causes(causes)
             .fix(fix)
             .cure(cure)
             .routine(member.is_some_and(MemberState::looks_stopped))
     };
     gone.iter().map(found).collect()
+}
+
+/// A member that is down, and whose election port another program has.
+fn displaced(member: &MemberState<'_>) -> Option<Problem> {
+    let port = member.displaced_by()?;
+    let what = format!("it cannot start: {}", joining::taken_port(port)?);
+    let found =
+        Problem::new(Severity::Broken, member.server?.address(), what, show_listener(port.port));
+    Some(found.fix("Stop that process, and start the server."))
 }
 
 /// A command that starts a member, if its configuration is known or can be assumed.
@@ -92,44 +115,58 @@ fn all_stopped(evidence: &Evidence, servers: &[&Server]) -> Vec<Problem> {
     vec![found.fix("Start the server, on every host if there are several.").cure(cure)]
 }
 
-/// An unreachable client port of a member that is known to be running.
+/// An unreachable client port of a member that seems to be running.
 pub(super) fn client_port(evidence: &Evidence) -> Vec<Problem> {
     let found = |member: MemberState<'_>| {
         let server =
             member.server.filter(|server| member.is_running() && is_closed(&server.reach))?;
+        let mut causes = Vec::new();
+        let mut state = "is running";
+        if !member.is_known_to_run() {
+            state = "has an open election port";
+            let port = member.port(Purpose::Election)?.port;
+            causes.push(format!("it is not running, because another program holds port {port}"));
+        }
+        let others = if server.reach.is_filtered() {
+            FILTERED
+        } else {
+            &["it is still starting", OTHER_ADDRESS, REJECTED]
+        };
+        causes.extend(others.iter().map(ToString::to_string));
         let what = format!(
-            "server {} is running, but its client port cannot be reached ({}): {}",
-            member.id,
-            server.reach,
-            if server.reach.is_filtered() {
-                "a firewall blocks it"
-            } else {
-                "a firewall rejects it, or its clientPort or clientPortAddress differs"
-            }
+            "server {} {state}, but its client port cannot be reached ({})",
+            member.id, server.reach
         );
-        let fix = format!("For clients, {}.", open_ports(&[server.port], &server.host));
         let probe = probe_port(&server.host, server.port);
-        Some(Problem::new(Severity::Broken, server.address(), what, probe).fix(fix))
+        let found = Problem::new(Severity::Broken, server.address(), what, probe);
+        Some(found.possible_causes(&causes).fix(closed_port_fix(server.port)))
     };
     evidence.members().into_iter().filter_map(found).collect()
 }
 
+fn closed_port_fix(port: u16) -> String {
+    format!(
+        "Run `oxkeeper doctor` on its host. If the port is blocked, {}.",
+        open_ports(&[port], "that host")
+    )
+}
+
 /// Every running member listens on its election port.
 pub(super) fn election_port(evidence: &Evidence) -> Vec<Problem> {
+    const OWN_NAME: &str = "that host's /etc/hosts lacks its own name or maps it to 127.0.1.1";
     let is_any_running = evidence.members().iter().any(MemberState::is_running);
     closed_ports(evidence, Purpose::Election, |member, port| {
         if port.reach.is_filtered() && (member.is_running() || member.is_host_up()) {
-            Some("a firewall blocks it")
+            Some(FILTERED)
         } else if member.is_running() {
-            Some(
-                "a firewall rejects it, or that host's /etc/hosts lacks its own name or maps it to \
-             127.0.1.1",
-            )
-        } else if member.server.is_some() {
-            // It is reported by its client port.
+            Some(&[OWN_NAME, OTHER_ADDRESS, REJECTED])
+        } else if member.server.is_some() || !is_any_running {
+            // It is reported by a client port.
             None
+        } else if port.reach.is_filtered() {
+            Some(UNREACHABLE)
         } else {
-            is_any_running.then_some("it is not running, or a firewall blocks it")
+            Some(&[STOPPED, OTHER_ADDRESS, REJECTED])
         }
     })
 }
@@ -137,17 +174,19 @@ pub(super) fn election_port(evidence: &Evidence) -> Vec<Problem> {
 /// Only a leader listens there; the host of any other member refuses the connection.
 pub(super) fn quorum_port(evidence: &Evidence) -> Vec<Problem> {
     closed_ports(evidence, Purpose::Quorum, |member, port| {
+        if port.reach.is_filtered() {
+            return member.is_host_up().then_some(FILTERED);
+        }
         let leads = member.server.is_some_and(|server| server.mode() == Some("leader"));
-        (leads || (port.reach.is_filtered() && member.is_host_up()))
-            .then_some("a firewall blocks it")
+        leads.then_some(&[OTHER_ADDRESS, REJECTED])
     })
 }
 
-/// Findings for unreachable ports; `judge` gives the cause if the port should be open.
+/// Findings for unreachable ports; `judge` gives the possible causes if the port should be open.
 fn closed_ports(
     evidence: &Evidence,
     purpose: Purpose,
-    judge: impl Fn(&MemberState<'_>, &PeerPort) -> Option<&'static str>,
+    judge: impl Fn(&MemberState<'_>, &PeerPort) -> Option<&'static [&'static str]>,
 ) -> Vec<Problem> {
     let kind = if purpose == Purpose::Election { "election" } else { "quorum" };
     let mut found = Vec::new();
@@ -155,19 +194,21 @@ fn closed_ports(
         let closed =
             member.ports.iter().filter(|port| port.purpose == purpose && is_closed(&port.reach));
         for port in closed {
-            let Some(cause) = judge(&member, port) else { continue };
+            let Some(causes) = judge(&member, port) else { continue };
             let PeerPort { id, host, port, reach, .. } = port;
-            let what =
-                format!("the {kind} port of server {id} cannot be reached ({reach}): {cause}");
-            let start = if member.is_running() { "For" } else { "Start it, and for" };
-            let fix = format!("{start} the other servers, {}.", open_ports(&[*port], host));
+            let what = format!("the {kind} port of server {id} cannot be reached ({reach})");
             let finding = Problem::new(
                 Severity::Broken,
                 format!("{host}:{port}"),
                 what,
                 probe_port(host, *port),
             );
-            found.push(finding.fix(fix).routine(member.looks_stopped()));
+            found.push(
+                finding
+                    .possible_causes(causes)
+                    .fix(closed_port_fix(*port))
+                    .routine(member.looks_stopped()),
+            );
         }
     }
     found

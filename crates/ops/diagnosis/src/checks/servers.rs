@@ -25,14 +25,23 @@ pub(super) fn silent(evidence: &Evidence) -> Vec<Problem> {
         if server.is_local() && ports::is_reported_taken(evidence, server.port) {
             return None;
         }
+        let next = on(&server.host, &show_listener(server.port));
         let what = match (&server.other_program, server.responses.get("srvr")) {
             (Some(owner), _) => {
                 format!("this port is taken by {owner}, which is not a ZooKeeper server")
             }
             (_, Some(_)) => "the program on this port is not a ZooKeeper server".to_owned(),
-            (_, None) => "it accepts connections but does not respond: it hangs".to_owned(),
+            (_, None) => {
+                let what = "it accepts connections but does not respond";
+                let causes = [
+                    "it hangs",
+                    "this host is at its limit of connections",
+                    "another program holds the port",
+                ];
+                let found = Problem::new(Severity::Broken, server.address(), what, next);
+                return Some(found.possible_causes(&causes));
+            }
         };
-        let next = on(&server.host, &show_listener(server.port));
         Some(Problem::new(Severity::Broken, server.address(), what, next))
     })
 }

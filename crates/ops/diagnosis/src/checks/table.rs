@@ -2,7 +2,8 @@
 
 use super::{
     Check, certificates, contents, directories, ensemble, files, health, hostnames, limits,
-    machine, myid, network, owners, paths, ports, repairs, server_list, servers, settings, syntax,
+    machine, myid, network, owners, paths, ports, repairs, security, server_list, servers,
+    settings, syntax,
 };
 use crate::evidence::Evidence;
 use crate::finding::Problem;
@@ -230,6 +231,15 @@ pub static CHECKS: &[Check] = &[
         "Mixed versions are meant only for the duration of an upgrade.",
     ),
     check("clocks-apart", network::clocks, "Logs cannot be correlated, and node timestamps jump."),
+    // Security.
+    check("root-open", security::open_root, "Any client can fill the tree, or lock others out."),
+    check("quorum-plain", security::plain_quorum, "All data passes between the servers."),
+    check(
+        "clients-plain",
+        security::plain_clients,
+        "Data and passwords can be read on the network.",
+    ),
+    check("tls-optional", security::optional_tls, "A caller without a certificate still gets in."),
 ];
 
 #[cfg(test)]
@@ -242,7 +252,7 @@ mod tests {
     fn names_are_unique() {
         let names: BTreeSet<&str> = CHECKS.iter().map(|check| check.name).collect();
         assert_eq!(names.len(), CHECKS.len());
-        let brief = [super::super::SETUP, super::super::NETWORK].concat();
+        let brief = [super::super::SETUP, super::super::NETWORK, super::super::SECURITY].concat();
         assert!(brief.iter().all(|name| names.contains(name)));
     }
 }

@@ -81,6 +81,7 @@ fn settings(evidence: &Evidence) -> Result<Settings, String> {
     if settings.has_pipe() && shares_pipe(&settings, &evidence.configs) {
         return Err("a store or password file of the server is a named pipe".to_owned());
     }
+    ops::trust::fall_back_to_system(&mut settings);
     // Servers are probed by address, which their certificates need not name.
     settings.checks_server_names = false;
     Ok(settings)

@@ -7,6 +7,7 @@ use proto::{EphemeralType, SessionId, Zxid};
 use tree::quota::{LIMITS_NAME, StatsTrack, stats_path};
 use tree::{DataTree, DigestMismatch, SnapshotCursor, SnapshotNode};
 
+use super::Protection;
 use super::history::QuotaDrift;
 
 /// How many examples of one kind are kept.
@@ -30,6 +31,8 @@ pub struct Contents {
     pub memory_bytes: usize,
     /// Whether the node of the tenant limits exists.
     pub has_limits: bool,
+    /// What protects its nodes.
+    pub protection: Protection,
     /// Ephemeral nodes of sessions that do not exist.
     pub orphans: Vec<String>,
     /// Quotas whose recorded usage is wrong.
@@ -59,6 +62,7 @@ impl Contents {
             data_bytes: u64::try_from(tree.approximate_data_size()).unwrap_or(0),
             memory_bytes: tree.memory_max_bytes(),
             has_limits: tree.find(admin_types::limits::NODE).is_some(),
+            protection: Protection::of(&tree),
             quota_drifts,
             digest_mismatch: tree.first_digest_mismatch(),
             acls_lost: tree.acls_lost(),

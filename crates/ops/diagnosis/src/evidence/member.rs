@@ -2,7 +2,8 @@
 
 use config::{Member, ServerId};
 
-use super::{Evidence, PeerPort, Purpose, Reach, Server};
+use super::{Evidence, PeerPort, Purpose, Reach, Server, owner_pid};
+use crate::system;
 
 /// What was seen of one member of the server list.
 #[derive(Debug)]
@@ -19,10 +20,21 @@ pub(crate) struct MemberState<'a> {
 }
 
 impl MemberState<'_> {
+    /// Whether it runs, or at least seems to, because its election port is open.
     pub(crate) fn is_running(&self) -> bool {
-        self.runs_here
-            || self.is_election_port_open()
-            || self.server.is_some_and(Server::is_zookeeper)
+        self.is_known_to_run() || self.is_election_port_open() && self.displaced_by().is_none()
+    }
+
+    /// Whether its process was seen, or has answered.
+    pub(crate) fn is_known_to_run(&self) -> bool {
+        self.runs_here || self.server.is_some_and(Server::is_zookeeper)
+    }
+
+    /// Its election port, if another program has that. While its client port is not known to be
+    /// closed, that program may be a proxy in front of it.
+    pub(crate) fn displaced_by(&self) -> Option<&PeerPort> {
+        self.server.filter(|server| server.reach != Reach::Open)?;
+        self.port(Purpose::Election).filter(|port| port.other_program.is_some())
     }
 
     /// Whether its election port can be reached.
@@ -51,6 +63,26 @@ impl MemberState<'_> {
 }
 
 impl Evidence {
+    /// Looks who listens on the local ports of the members that are not known to serve.
+    pub(super) fn find_other_programs(&mut self) {
+        let is_here = |host: &str| {
+            self.host(host).is_some_and(|host| host.machine.as_deref() == Some("here"))
+        };
+        let mut members = self.members();
+        members.retain(|member| {
+            is_here(&member.host) && !member.server.is_some_and(Server::is_serving)
+        });
+        let ids: Vec<ServerId> = members.iter().map(|member| member.id).collect();
+        // This process may be a server that examines itself.
+        let is_other = |pid| pid != std::process::id() && !system::is_server(pid);
+        for port in &mut self.peer_ports {
+            if port.reach == Reach::Open && ids.contains(&port.id) {
+                let owner = net::port_owner(port.port);
+                port.other_program = owner.filter(|owner| owner_pid(owner).is_some_and(is_other));
+            }
+        }
+    }
+
     /// The members of the server list.
     pub(crate) fn members(&self) -> Vec<MemberState<'_>> {
         let Some(list) = self.list() else { return Vec::new() };

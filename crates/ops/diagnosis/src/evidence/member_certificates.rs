@@ -14,7 +14,7 @@ use tls::{CertSummary, Family, HostMismatch, QuorumHostCheck, Resolver, Settings
 use super::client_tls::ClientTls;
 use super::parallel::{Job, run_parallel};
 use super::{
-    CertificateDates, ConfigFile, Evidence, Reach, Request, Server, admin, config_node, tls_probe,
+    CertificateDates, ConfigFile, Evidence, Reach, Request, Server, admin, session, tls_probe,
 };
 
 /// A plaintext election port may stay silent after a TLS handshake has begun.
@@ -139,7 +139,7 @@ impl Evidence {
                 {
                     return Ok(None);
                 }
-                match config_node::read(&host, port, tls.as_ref(), timeout) {
+                match session::server_list(&host, port, tls.as_ref(), timeout) {
                     Ok(list) if list.members.is_empty() => Err(failure("it lists no server")),
                     Ok(list) => Ok(Some(list)),
                     Err(why) => Err(failure(&why.to_string())),
@@ -281,7 +281,8 @@ fn addresses(lists: &[Membership]) -> Vec<(ServerId, PeerAddress)> {
 }
 
 fn lacks_quorum_tls(reported: &Properties) -> bool {
-    !reported.keys().any(|name| name.starts_with(Family::Servers.prefix()))
+    !reported.contains_key(tls::folder::PROPERTY)
+        && !reported.keys().any(|name| name.starts_with(Family::Servers.prefix()))
 }
 
 fn settings(file: &ConfigFile) -> Option<Settings> {

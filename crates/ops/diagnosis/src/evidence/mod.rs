@@ -5,7 +5,6 @@ mod admin;
 mod certificate_dates;
 mod client_tls;
 mod config_file;
-mod config_node;
 mod contents;
 mod data_files;
 mod directory;
@@ -20,10 +19,12 @@ mod one_server;
 mod overlay_vfs;
 mod parallel;
 mod process;
+mod protection;
 mod reachability;
 mod recent_txns;
 mod revocation_lists;
 mod server;
+mod session;
 mod tls_probe;
 
 use std::collections::BTreeSet;
@@ -56,6 +57,7 @@ pub(crate) use member::MemberState;
 pub use member_certificates::{CertificateSource, RefusedCertificate};
 pub use one_server::Scope;
 pub use process::{Process, ServerProcess};
+pub use protection::Protection;
 pub use reachability::{HostName, PeerPort, Purpose, Reach};
 pub use recent_txns::RecentTxns;
 pub use revocation_lists::StaleList;
@@ -113,6 +115,8 @@ pub struct Evidence {
     pub election_certificates: Vec<(String, CertificateDates)>,
     /// The revocation lists of the configurations that are out of date.
     pub stale_lists: Vec<StaleList>,
+    /// The result of [`Evidence::ask_protection`].
+    pub asked_protection: Option<Protection>,
     /// The hosts of the server list.
     pub hosts: Vec<HostName>,
     /// The local ports that the configurations listen on.
@@ -235,6 +239,7 @@ impl Evidence {
             jobs.extend(evidence.host_jobs());
             evidence.run_jobs(jobs, end);
         }
+        evidence.find_other_programs();
         evidence.stale_lists = evidence.configs.iter().flat_map(revocation_lists::stale).collect();
         evidence.examine_certificates(probes, end);
         Ok(evidence)
@@ -536,7 +541,14 @@ fn ports_of(address: &PeerAddress) -> [(u16, Purpose); 2] {
 
 fn connect(id: ServerId, host: &str, port: u16, purpose: Purpose, timeout: Duration) -> Job<Fact> {
     let port_of = move |host: &str, reach| {
-        Fact::PeerPort(PeerPort { id, host: host.to_owned(), port, purpose, reach })
+        Fact::PeerPort(PeerPort {
+            id,
+            host: host.to_owned(),
+            port,
+            purpose,
+            reach,
+            other_program: None,
+        })
     };
     let silent = port_of(host, Reach::TimedOut);
     let host = host.to_owned();

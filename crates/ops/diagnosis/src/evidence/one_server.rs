@@ -76,6 +76,7 @@ impl Evidence {
             }
         }
         evidence.round(jobs);
+        evidence.find_other_programs();
         Ok(evidence)
     }
 

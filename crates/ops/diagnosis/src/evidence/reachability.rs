@@ -91,6 +91,8 @@ pub struct PeerPort {
     pub purpose: Purpose,
     /// Whether it can be reached.
     pub reach: Reach,
+    /// The process that listens on this local port, if that is no ZooKeeper server.
+    pub other_program: Option<String>,
 }
 
 /// The addresses of a host name, or why it has none.

@@ -18,6 +18,8 @@ use crate::system;
 /// The four-letter words to send. `srvr` is first because it cannot be disabled. All are read-only
 /// and cheap.
 pub(super) const WORDS: [&str; 6] = ["srvr", "mntr", "conf", "hash", "wchs", "envi"];
+/// A Java server closes all connections after each attempt to join, many times a second.
+const RETRIES_MAX: usize = 8;
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
 const NOT_ALLOWED: &str = "is not executed because it is not in the whitelist";
 
@@ -69,7 +71,7 @@ impl Server {
         }
         let plain = |word: &str| net::ask_word(host, port, word, timeout).map_err(drop);
         let asked = Instant::now();
-        server.query_all(words, plain);
+        let mut is_complete = server.query_all(words, plain);
         // A TLS port closes a plaintext connection at once.
         if !server.is_zookeeper()
             && asked.elapsed() < timeout
@@ -80,6 +82,12 @@ impl Server {
                 client_tls.query(host, port, word, timeout).map_err(|why| tls.refusal = Some(why))
             });
             server.tls = Some(tls);
+        }
+        for _ in 0..RETRIES_MAX {
+            if is_complete || server.tls.is_some() || asked.elapsed() >= timeout {
+                break;
+            }
+            is_complete = server.query_all(words, plain);
         }
         if !server.is_zookeeper() && server.is_local() {
             let is_server = |owner: &String| owner_pid(owner).is_none_or(system::is_server);
@@ -93,23 +101,31 @@ impl Server {
         self.machine.as_deref() == Some("here")
     }
 
+    /// Sends the words that have no response yet. Returns whether each was answered.
     fn query_all(
         &mut self,
         words: &[&'static str],
         mut query: impl FnMut(&str) -> Result<String, ()>,
-    ) {
+    ) -> bool {
+        let mut is_complete = true;
         for &word in words {
+            if self.responses.contains_key(word) {
+                continue;
+            }
             match query(word) {
                 // This is not a ZooKeeper server, or it uses TLS.
-                Ok(answer) if word == "srvr" && answer.is_empty() => break,
+                Ok(answer) if word == "srvr" && answer.is_empty() => return false,
+                // A serving server may have no digest to list, or be too old for the word.
+                Ok(answer) if answer.is_empty() && self.is_idle() => is_complete = false,
                 Ok(answer) if !answer.contains(NOT_ALLOWED) => {
                     self.responses.insert(word, answer);
                 }
                 Ok(_) => {}
                 // After one timeout the other words would time out too.
-                Err(()) => break,
+                Err(()) => return false,
             }
         }
+        is_complete
     }
 
     /// A server that did not respond.
@@ -178,6 +194,17 @@ impl Server {
     /// Whether it serves clients.
     pub fn is_serving(&self) -> bool {
         self.mode().is_some()
+    }
+
+    /// Whether it runs, but serves no client.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.is_zookeeper() && !self.is_serving()
+    }
+
+    /// Whether it is known to be Apache's. Unlike `srvr`, `envi` has the version without a quorum too.
+    pub(crate) fn is_apache(&self) -> bool {
+        let mut lines = self.responses.get("envi").into_iter().flat_map(|text| text.lines());
+        lines.any(|line| line.starts_with("zookeeper.version=") && !line.contains("oxkeeper"))
     }
 
     /// `leader`, `follower`, `observer`, `standalone` or `read-only`.

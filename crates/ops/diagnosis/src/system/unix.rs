@@ -93,6 +93,7 @@ pub(crate) fn machine(root: &Path) -> Machine {
     let number = |name: &str| file(name).trim().parse::<u64>().ok();
     let container = cgroup::container_max_bytes(root).unwrap_or(u64::MAX);
     let used = cgroup::container_used_bytes(root).unwrap_or(0);
+    let used = used.saturating_sub(reclaimable_bytes(&file("sys/fs/cgroup/memory.stat")));
     Machine {
         memory_bytes: bytes("MemTotal").map(|total| total.min(container)),
         available_bytes: bytes("MemAvailable")
@@ -102,6 +103,15 @@ pub(crate) fn machine(root: &Path) -> Machine {
         has_huge_pages_always: file("sys/kernel/mm/transparent_hugepage/enabled")
             .contains("[always]"),
     }
+}
+
+/// The caches that count as a control group's usage, but that the kernel gives back on demand. The
+/// line `file` would include shared memory, which stays.
+fn reclaimable_bytes(memory_stat: &str) -> u64 {
+    let lines = memory_stat.lines().filter_map(|line| line.split_once(' '));
+    let caches = lines
+        .filter(|(key, _)| matches!(*key, "active_file" | "inactive_file" | "slab_reclaimable"));
+    caches.filter_map(|(_, bytes)| bytes.parse().ok()).fold(0, u64::saturating_add)
 }
 
 /// The process that has a file below `dir` open. `None` also if this user cannot inspect other

@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::net::TcpListener;
 use std::time::Duration;
 
-use diagnosis::evidence::{Evidence, History, Request};
+use diagnosis::evidence::{Evidence, History, Protection, Purpose, Request};
 use diagnosis::{Report, Target};
 use jiff::{Timestamp, ToSpan};
 use storage::{Error, RecoveryError};
@@ -246,4 +246,64 @@ fn the_cause_that_a_single_server_names_is_reported() {
         report.contains("server 1 has damaged data") && report.contains("Restore it."),
         "{report}"
     );
+}
+
+#[test]
+fn access_control_is_blamed_only_with_evidence() {
+    let mut evidence = ensemble(&Site::new(), |all| all[2].srvr = NOT_SERVING.to_owned());
+    let said = |evidence: &Evidence| Report::of_check(evidence, "cut-off").findings[0].summary();
+    assert!(said(&evidence).contains("access control, if enabled"));
+    evidence.asked_protection = Some(Protection::default());
+    assert!(!said(&evidence).contains("access control"));
+    evidence.asked_protection = Some(Protection { has_access_control: true, is_root_open: true });
+    assert!(said(&evidence).contains("Possible causes: access control is enabled"));
+    for server in &mut evidence.servers {
+        server.responses.insert("envi", "zookeeper.version=3.9.5-abc\n".to_owned());
+    }
+    let said = said(&evidence);
+    assert!(said.contains("access disable") && !said.contains("firewall"), "{said}");
+}
+
+#[test]
+fn an_open_election_port_does_not_prove_that_a_member_runs() {
+    let mut evidence = ensemble(&Site::new(), |all| all[1].client = None);
+    let report = Report::new(&evidence).to_string();
+    assert!(
+        report.contains("another program holds port") && !report.contains("2 is running"),
+        "{report}"
+    );
+    let mut ports = evidence.peer_ports.iter_mut();
+    let port = ports.find(|port| port.id.0 == 2 && port.purpose == Purpose::Election).unwrap();
+    port.other_program = Some("process 7 (nc)".to_owned());
+    let report = Report::new(&evidence).to_string();
+    assert!(report.contains("taken by process 7 (nc)") && !report.contains("firewall"), "{report}");
+}
+
+#[test]
+fn a_finding_of_several_servers_is_said_once() {
+    let site = Site::new();
+    let read_only = ensemble(&site, |all| {
+        all[1..].iter_mut().for_each(|one| one.srvr = srvr("read-only", ZXID))
+    });
+    let stopped = ensemble(&site, |all| all[1..].iter_mut().for_each(stop));
+    for (evidence, check) in [(read_only, "read-only"), (stopped, "server-down")] {
+        let report = Report::of_check(&evidence, check);
+        let text = report.to_string();
+        assert_eq!(text.matches("BROKEN").count(), 1, "{text}");
+        assert_eq!(report.findings.len(), 2);
+        assert!(
+            report.findings.iter().all(|found| text.lines().next().unwrap().contains(&found.place))
+        );
+    }
+}
+
+#[test]
+fn a_server_that_drops_some_connections_is_asked_again() {
+    let (listener, port) = listen();
+    std::thread::spawn(move || {
+        listener.incoming().take(4).for_each(drop);
+        FakeServer::serve(listener, &[("srvr", NOT_SERVING.to_owned())]);
+    });
+    let evidence = Site::new().diagnose(&[Target::Server { host: "127.0.0.1".to_owned(), port }]);
+    assert!(evidence.servers[0].is_zookeeper());
 }

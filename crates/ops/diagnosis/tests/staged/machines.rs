@@ -64,3 +64,15 @@ fn machines() {
     ];
     must_name(FAULTS);
 }
+
+#[test]
+fn the_page_cache_of_a_container_is_available_but_shared_memory_is_not() {
+    let site = Site::new();
+    site.write("sys/fs/cgroup/memory.max", "5000\n");
+    site.write("sys/fs/cgroup/memory.current", "4900\n");
+    site.write(
+        "sys/fs/cgroup/memory.stat",
+        "file 4000\nshmem 1000\ninactive_file 2000\nactive_file 1000\n",
+    );
+    assert_eq!(machine(&site, |_| {}).machine.available_bytes, Some(3100));
+}

@@ -11,6 +11,7 @@ mod machines;
 mod member_certificates;
 mod named_pipes;
 mod repairs;
+mod security;
 mod settings;
 mod site;
 mod tls_ports;
@@ -24,6 +25,7 @@ fn every_check_is_staged() {
         include_str!("machines.rs"),
         include_str!("member_certificates.rs"),
         include_str!("tls_ports.rs"),
+        include_str!("security.rs"),
         include_str!("settings.rs"),
         include_str!("../../../../oxkeeper/tests/scripts/guide.rs"),
         include_str!("../../../../oxkeeper/tests/scripts/advice.rs"),
