@@ -26,6 +26,7 @@ const VERSION_DIR: &str = "version-2";
 /// Becomes `version-2` when it is complete.
 const STAGED_DIR: &str = "restore.tmp";
 const LOCK_FILE: &str = "oxkeeper.lock";
+const PID_FILE: &str = "zookeeper_server.pid";
 /// More elections than the old ensemble can have held after the end of the source.
 const EPOCH_MARGIN: u32 = 1 << 16;
 /// Leaves room below the highest epoch, which is 2^31 - 1.
@@ -39,39 +40,62 @@ pub(crate) fn new_epoch(last_known: u32, point: Zxid) -> u32 {
     base.saturating_add(crc32fast::hash(&point.0.to_be_bytes()) % (EPOCH_MARGIN / 2))
 }
 
-/// Refuses directories that are in use or not empty, and changes nothing.
+/// Refuses directories that are in use or hold data, and changes nothing.
 pub(crate) fn check(dirs: &DataDirs) -> Result<()> {
     for dir in [&dirs.data_dir, &dirs.data_log_dir] {
         let lock = File::open(dir.join(LOCK_FILE));
         if lock.is_ok_and(|lock| matches!(lock.try_lock(), Err(TryLockError::WouldBlock))) {
             refuse!("{} is in use by a running server; stop it first", dir.display());
         }
+        if has_live_pid_file(dir) {
+            refuse!("{} names a running server; stop it first", dir.join(PID_FILE).display());
+        }
         if dir.ends_with(VERSION_DIR) {
             refuse!("name the directory that {} is in, as in zoo.cfg", dir.display());
         }
     }
-    check_empty(dirs)
+    check_no_data(dirs)
 }
 
-fn check_empty(dirs: &DataDirs) -> Result<()> {
+/// Apache's server takes no lock, so only its pid file shows it, and only on Linux.
+fn has_live_pid_file(dir: &Path) -> bool {
+    let text = fs::read_to_string(dir.join(PID_FILE)).unwrap_or_default();
+    let Ok(pid) = text.trim().parse::<u32>() else { return false };
+    let command = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
+    String::from_utf8_lossy(&command).contains("org.apache.zookeeper.server.")
+}
+
+/// Other files, such as `myid`, a pid file or a server's output, stay as they are.
+fn check_no_data(dirs: &DataDirs) -> Result<()> {
     for dir in [&dirs.data_dir, &dirs.data_log_dir] {
         for entry in entries(dir)? {
-            let name = entry.file_name().unwrap_or_default().to_string_lossy();
-            let is_harmless = match &*name {
-                "myid" | "lost+found" | LOCK_FILE | STAGED_DIR => true,
-                VERSION_DIR => entries(&entry)?.is_empty(),
-                _ => dirs.data_log_dir.starts_with(&entry),
-            };
-            if !is_harmless {
+            if is_data(&entry)? {
                 refuse!(
-                    "{} is not empty: it has {name}. Stop the server and move everything but myid \
-                     out of it, or name a new directory",
-                    dir.display()
+                    "{} is not empty: it has data in {}. Stop the server and move that out of it, \
+                     or name a new directory",
+                    dir.display(),
+                    entry.file_name().unwrap_or_default().display()
                 );
             }
         }
     }
     Ok(())
+}
+
+/// Whether this is a used `version-2`, a folder with one, or a snapshot or transaction log.
+fn is_data(entry: &Path) -> Result<bool> {
+    if entry.ends_with(VERSION_DIR) {
+        return Ok(!entries(entry)?.is_empty());
+    }
+    // Such a folder may be a dataLogDir that was not named, or the dataDir that was meant.
+    if entries(&entry.join(VERSION_DIR)).is_ok_and(|files| !files.is_empty()) {
+        return Ok(true);
+    }
+    // A server writes a dot before the zxid, and a backup a hyphen.
+    let name = entry.file_name().unwrap_or_default().to_string_lossy();
+    let mut parts = name.split(['.', '-']);
+    Ok(matches!(parts.next(), Some("snapshot" | "log"))
+        && parts.next().is_some_and(|zxid| u64::from_str_radix(zxid, 16).is_ok()))
 }
 
 fn entries(dir: &Path) -> Result<Vec<PathBuf>> {
@@ -94,7 +118,7 @@ pub(crate) fn write(
         vfs.create_dir_all(dir).map_err(Error::io("create", dir))?;
     }
     let lock = dirs.lock(&vfs).map_err(|error| Error::Refused(error.to_string()))?;
-    check_empty(dirs)?;
+    check_no_data(dirs)?;
     let staged = dirs.data_dir.join(STAGED_DIR);
     if staged.exists() {
         fs::remove_dir_all(&staged).map_err(Error::io("remove", &staged))?;

@@ -37,11 +37,11 @@ pub struct Args {
     /// Go on although the tree does not match its digests, or a log may be missing
     #[arg(long)]
     allow_unverified: bool,
-    /// Restore everything into this new or empty dataDir
+    /// Restore everything into this dataDir, which must hold no data
     #[arg(long, value_name = "DIR", group = "target", conflicts_with_all = ["overwrite", "prune"])]
     #[arg(value_parser = command_line::local_dir())]
     data_dir: Option<PathBuf>,
-    /// The dataLogDir of that server, which must be empty too
+    /// The dataLogDir of that server, which must hold none either
     #[arg(long, value_name = "DIR", conflicts_with = "path")]
     #[arg(value_parser = command_line::local_dir())]
     data_log_dir: Option<PathBuf>,

@@ -33,6 +33,25 @@ fn a_directory_in_use_or_not_empty_is_refused() {
     assert!(!shell.restored("--from b --expire-sessions").contains_key("/lock"));
 }
 
+#[test]
+fn only_data_keeps_a_restore_out_of_a_directory() {
+    let mut shell = Shell::new();
+    let mut server = shell.start("data", ServerOptions::new());
+    connect(server.client_addr()).create("/a", b"", 0).unwrap();
+    shell.run("backup --to b");
+    server.kill();
+    shell.fails("restore --from b --data-dir .", "has data in data");
+    fs::rename(shell.path("data/version-2"), shell.path("data/version-2.old")).unwrap();
+    shell.fails("restore --from b --data-dir data/version-2.old", "has data");
+    shell.fails("restore --from b --data-dir b", "has data");
+    let others = ["data/zookeeper_server.pid", "data/zookeeper.out", "data/log.txt"];
+    for name in others {
+        fs::write(shell.path(name), "999999999").unwrap();
+    }
+    shell.run("restore --from b --data-dir data");
+    assert!(others.iter().all(|name| shell.path(name).exists()));
+}
+
 /// The documented procedure, with a member that it has missed.
 fn restore_ensemble(kinds: [ServerKind; 3]) {
     let mut shell = Shell::new();
