@@ -8,6 +8,7 @@ use ops::subtree::path::is_within;
 use serde_json::json;
 
 use super::explain;
+use crate::process::report_interruption;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -49,6 +50,8 @@ impl Args {
             ));
         }
         let connection = target.open(output).await?;
+        // What to say if the deletion is cut short, while transactions may still be on their way.
+        let mut unfinished = None;
         let deleted = connection.run_once(async |client| {
             let failed = |error| explain(error, &self.path, "");
             if !self.recursive {
@@ -62,9 +65,13 @@ impl Args {
             let mut paths = deletion.list(&self.path, own).await.map_err(failed)?;
             paths.pop_if(|path| path == "/");
             self.show_plan(&paths, &connection.port.servers, output).await?;
-            if !self.dry_run
-                && let Err(error) = deletion.delete(&paths).await
-            {
+            if self.dry_run {
+                return Ok(0);
+            }
+            report_interruption(output, unfinished.insert(self.partly_deleted(paths.len())))?;
+            let result = deletion.delete(&paths).await;
+            unfinished = None;
+            if let Err(error) = result {
                 let mut failure = Failure::from(error);
                 let deleted = deletion.deleted;
                 failure.message += &format!(". {deleted} of {} nodes are deleted", paths.len());
@@ -74,12 +81,24 @@ impl Args {
         });
         let deleted = match deleted.await {
             Err(failure) if self.force && failure.code == Some(ErrorCode::NoNode) => 0,
-            deleted => deleted?,
+            Err(mut failure) => {
+                failure.message.extend(unfinished.map(|text| format!("; {text}")));
+                return Err(failure);
+            }
+            Ok(deleted) => deleted,
         };
         if output.is_json && !self.dry_run {
             output.result("", &json!({ "path": self.path, "deleted": deleted }))?;
         }
         Ok(0)
+    }
+
+    fn partly_deleted(&self, count: usize) -> String {
+        format!(
+            "a part of the {count} nodes at {} may be deleted already. Run the command again to \
+             finish, or `oxkeeper undelete` to bring them back",
+            self.path
+        )
     }
 
     async fn show_plan(

@@ -27,7 +27,7 @@ use unix as system;
 use windows as system;
 
 use command_line::duration;
-use command_line::{Failure, Outcome, exit_code};
+use command_line::{Failure, Outcome, Output, exit_code};
 pub use system::run_supervisor_if_requested;
 pub(crate) use system::{
     Child, Signal, Signals, Supervisor, exit_as_interrupted, reap_orphans, user_name,
@@ -162,6 +162,24 @@ pub(crate) async fn until_terminated(
         Err(failure) = work => Err(failure),
         _ = signals.termination() => Ok(0),
     }
+}
+
+/// From now on, a signal that ends this process first reports `consequence`. A command calls this
+/// once, before the first of several transactions.
+pub(crate) fn report_interruption(output: Output, consequence: &str) -> Result<(), Failure> {
+    const EXIT_BY_CTRL_C: u8 = exit_code::SIGNAL_BASE + 2;
+    let mut signals = Signals::register_termination()?;
+    signals.discard_ignored();
+    let failure = Failure::new(format!("interrupted: {consequence}"));
+    tokio::spawn(async move {
+        let code = signals.termination().await.exit_code();
+        output.failure(&failure);
+        if code == EXIT_BY_CTRL_C {
+            exit_as_interrupted();
+        }
+        std::process::exit(code.into());
+    });
+    Ok(())
 }
 
 /// A running `--check` or `--exec` command. Dropping it kills it with its descendants.

@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use super::Fixture;
+use nix::sys::signal::Signal;
+
+use super::{Fixture, Running, eventually};
 
 #[test]
 fn values_pass_unchanged_and_errors_name_the_next_step() {
@@ -115,4 +117,28 @@ fn a_held_lock_is_skipped_in_silence() {
     let skip = "$OX lock --skip-if-held /l -- echo ran 2>&1";
     assert_eq!(fixture.sh(&format!("$OX lock /l -- {skip}")), "");
     assert_eq!(fixture.sh(skip), "ran\n");
+}
+
+/// Stops a command once it has changed `/app`, where a limit holds it up. Returns what it said.
+fn interrupt(fixture: &Fixture, line: &str) -> String {
+    fixture.run("limit set --path /app --writes 1");
+    let before = fixture.run("stat /app");
+    let notes = fs::File::create(fixture.path("notes")).unwrap();
+    let mut command = Running(fixture.command(line).stderr(notes).spawn().unwrap());
+    eventually(|| fixture.run("stat /app") != before);
+    command.signal(Signal::SIGTERM);
+    assert_eq!(command.exit_code(), Some(143));
+    fixture.read("notes")
+}
+
+/// Long names need many transactions.
+const MANY_FILES: &str = "mkdir site; (cd site; seq -f %0200g 6000 | xargs touch)";
+
+#[test]
+fn an_interrupted_rm_says_that_a_part_is_gone() {
+    let fixture = Fixture::new();
+    fixture.sh(MANY_FILES);
+    fixture.run("config push site /app");
+    let said = interrupt(&fixture, "rm -r /app");
+    assert!(said.contains("interrupted: a part of the 6001 nodes at /app"), "{said}");
 }
