@@ -75,7 +75,10 @@ impl Exporter {
         let failed = page.failed_rules().first();
         if let Some(at) = failed {
             let file = self.agent.rule_file.display();
-            warn!("{file}: rule {} is left out, because its pattern backtracks too much", at + 1);
+            warn!(
+                "{file}: rule {} is left out, because its pattern backtracks too much",
+                rules.list[*at].number
+            );
         }
         let values = [f64::from(failed.is_some()), began.elapsed().as_secs_f64()];
         page.into_text() + &process_page(OWN_NAMES.into_iter().zip(values))

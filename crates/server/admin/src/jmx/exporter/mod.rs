@@ -3,6 +3,7 @@
 
 mod agent;
 mod bean;
+mod java_regex;
 mod object_name;
 mod page;
 mod pattern;

@@ -1,5 +1,6 @@
 //! The agent's rule file.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
@@ -13,10 +14,35 @@ use super::{Bean, Error, pattern};
 /// The size limit of a rule file. Real ones have a few kilobytes.
 const FILE_MAX_BYTES: u64 = 4 << 20;
 
+/// The keys of a file that are applied. `startDelaySeconds` needs no effect: all beans exist at once.
+const FILE_KEYS: [&str; 9] = [
+    "rules",
+    "lowercaseOutputName",
+    "lowercaseOutputLabelNames",
+    "includeObjectNames",
+    "whitelistObjectNames",
+    "excludeObjectNames",
+    "blacklistObjectNames",
+    "excludeObjectNameAttributes",
+    "startDelaySeconds",
+];
+/// The keys of a rule that are applied.
+const RULE_KEYS: [&str; 9] = [
+    "pattern",
+    "name",
+    "value",
+    "valueFactor",
+    "help",
+    "type",
+    "labels",
+    "attrNameSnakeCase",
+    "cache",
+];
+
 /// What a rule file says.
 #[derive(Debug, Default)]
 pub struct Rules {
-    /// The rules that are left out, each with its reason.
+    /// The rules and keys that are left out, each with its reason.
     pub skipped: Vec<String>,
     pub(crate) list: Vec<Rule>,
     pub(crate) has_lowercase_names: bool,
@@ -28,6 +54,8 @@ pub struct Rules {
 
 #[derive(Debug, Default)]
 pub(crate) struct Rule {
+    /// Its place in the file, from 1.
+    pub number: usize,
     pub pattern: Option<Regex>,
     pub name: Option<String>,
     pub value: Option<String>,
@@ -89,7 +117,11 @@ impl Rules {
             );
         }
         let names = |key, old_key| {
-            let list = get(file, key).or(get(file, old_key)).map(texts);
+            let list = get(file, key).or(get(file, old_key));
+            if list.is_some_and(|list| !list.is_sequence()) {
+                return Err(format!("{key} or {old_key} must be a list"));
+            }
+            let list = list.map(texts);
             list.map(|list| list.iter().map(|name| ObjectName::parse(name)).collect()).transpose()
         };
         let mut rules = Rules {
@@ -102,13 +134,15 @@ impl Rules {
         for (name, attributes) in entries(get(file, "excludeObjectNameAttributes")) {
             rules.excluded_attributes.push((ObjectName::parse(&name)?, texts(attributes)));
         }
-        let remote = ["hostPort", "jmxUrl"].into_iter().filter(|key| get(file, key).is_some());
-        rules.skipped.extend(remote.map(|key| format!("{key} has no effect: there is no JMX")));
+        rules.skipped.extend(other_keys(file, &FILE_KEYS));
         let Some(list) = get(file, "rules") else {
             return Ok(Rules { list: vec![Rule::default()], ..rules });
         };
         for (number, rule) in (1..).zip(list.as_sequence().ok_or("rules must be a list")?) {
-            match Rule::parse(rule) {
+            rules
+                .skipped
+                .extend(other_keys(rule, &RULE_KEYS).map(|why| format!("rule {number}: {why}")));
+            match Rule::parse(number, rule) {
                 Ok(rule) => rules.list.push(rule),
                 Err(why) => rules.skipped.push(format!("rule {number} is left out: {why}")),
             }
@@ -130,11 +164,13 @@ impl Rules {
 }
 
 impl Rule {
-    fn parse(yaml: &Yaml<'_>) -> Result<Self, String> {
+    fn parse(number: usize, yaml: &Yaml<'_>) -> Result<Self, String> {
         let field = |key| get(yaml, key).and_then(text);
         let labels = entries(get(yaml, "labels"))
+            .into_iter()
             .map(|(name, value)| (name, text(value).unwrap_or_default()));
         let rule = Rule {
+            number,
             pattern: field("pattern").as_deref().map(pattern::compile).transpose()?,
             name: field("name"),
             value: field("value").filter(|value| !value.is_empty()),
@@ -147,17 +183,25 @@ impl Rule {
             kind: match field("type").map(|kind| kind.to_uppercase()).as_deref() {
                 Some("GAUGE") => Kind::Gauge,
                 Some("COUNTER") => Kind::Counter,
-                _ => Kind::Untyped,
+                Some("UNTYPED" | "UNKNOWN") | None => Kind::Untyped,
+                Some(other) => {
+                    return Err(format!("type {other:?} is not GAUGE, COUNTER or UNTYPED"));
+                }
             },
             labels: labels.collect(),
             has_snake_case: is_true(yaml, "attrNameSnakeCase"),
             is_cached: is_true(yaml, "cache"),
         };
         if rule.name.is_some() && rule.pattern.is_none() || !yaml.is_mapping() {
-            Err("it needs a pattern".to_owned())
-        } else {
-            Ok(rule)
+            return Err("it needs a pattern".to_owned());
         }
+        if let Some(pattern) = &rule.pattern {
+            let labels = rule.labels.iter().flat_map(|(name, value)| [name, value]);
+            for template in rule.name.iter().chain(&rule.value).chain(labels) {
+                pattern::check_template(template, pattern)?;
+            }
+        }
+        Ok(rule)
     }
 }
 
@@ -172,16 +216,27 @@ fn load(text: &str) -> Result<Vec<Yaml<'_>>, ScanError> {
 }
 
 fn get<'a, 'b>(map: &'a Yaml<'b>, key: &str) -> Option<&'a Yaml<'b>> {
-    let merged = || {
-        let base = map.as_mapping_get("<<")?;
-        get(base, key).or_else(|| base.as_sequence()?.iter().find_map(|base| get(base, key)))
-    };
-    map.as_mapping_get(key).or_else(merged).filter(|value| !value.is_null())
+    entries(Some(map)).remove(key).filter(|value| !value.is_null())
 }
 
-fn entries<'a, 'b>(map: Option<&'a Yaml<'b>>) -> impl Iterator<Item = (String, &'a Yaml<'b>)> {
-    let entries = map.and_then(Yaml::as_mapping).into_iter().flatten();
-    entries.filter_map(|(key, value)| Some((text(key)?, value)))
+/// The entries of a map, with those that it merges.
+fn entries<'a, 'b>(map: Option<&'a Yaml<'b>>) -> BTreeMap<String, &'a Yaml<'b>> {
+    let own = map.and_then(Yaml::as_mapping).into_iter().flatten();
+    let mut all: BTreeMap<_, _> =
+        own.filter_map(|(key, value)| Some((text(key)?, value))).collect();
+    let Some(merged) = all.remove("<<") else { return all };
+    for base in merged.as_sequence().map_or(std::slice::from_ref(merged), Vec::as_slice) {
+        for (key, value) in entries(Some(base)) {
+            all.entry(key).or_insert(value);
+        }
+    }
+    all
+}
+
+/// A warning for each key that is not among those `applied`. Its value may be a password.
+fn other_keys(map: &Yaml<'_>, applied: &[&str]) -> impl Iterator<Item = String> {
+    let others = entries(Some(map)).into_keys().filter(|key| !applied.contains(&key.as_str()));
+    others.map(|key| format!("{} has no effect here", key.escape_debug()))
 }
 
 fn text(value: &Yaml<'_>) -> Option<String> {
@@ -228,5 +283,18 @@ mod tests {
     fn a_protected_page_is_not_served_openly() {
         let text = "httpServer: {authentication: {basic: {username: a, password: secret}}}";
         assert!(Rules::parse(text).is_err_and(|why| !why.contains("secret")));
+    }
+
+    #[test]
+    fn each_key_and_rule_that_is_not_applied_is_named() {
+        let text = "<<: {metricCustomizers: []}\nrules:\n- {pattern: (a), name: $2}\n\
+                    - {pattern: a, type: HISTOGRAM}\n- {pattern: a, unit: s, labels: {<<: {b: c}}}";
+        let rules = Rules::parse(text).unwrap();
+        let named =
+            ["metricCustomizers has no", "rule 1 is left", "rule 2 is left", "rule 3: unit"];
+        assert_eq!(rules.skipped.len(), named.len());
+        assert!(rules.skipped.iter().zip(named).all(|(why, start)| why.starts_with(start)));
+        assert_eq!(rules.list[0].number, 3);
+        assert_eq!(rules.list[0].labels, [("b".to_owned(), "c".to_owned())]);
     }
 }
