@@ -113,7 +113,7 @@ impl Server {
 impl Cli {
     /// Parses the arguments of this process, or exits.
     pub(crate) fn read() -> Self {
-        let command = help::grouped(Cli::command());
+        let command = help::grouped(help::shortened(Cli::command()));
         let args = with_options_after_verb(&command, std::env::args_os().collect());
         let parsed = command.try_get_matches_from(args).and_then(|it| Cli::from_arg_matches(&it));
         parsed.unwrap_or_else(|error| exit_with_usage(&error))

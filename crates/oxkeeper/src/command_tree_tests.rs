@@ -16,7 +16,7 @@ const PLAIN_NUMBERS: &str = "id epoch above_epoch pid version admin_port timeout
 
 /// Each command that reaches a server, at any depth, with its full name.
 fn commands() -> Vec<(String, Command)> {
-    let mut root = Cli::command();
+    let mut root = crate::help::shortened(Cli::command());
     root.build();
     let mut found: Vec<_> = vec![(String::new(), root)];
     let mut at = 0;
@@ -69,6 +69,21 @@ fn every_command_that_reaches_a_server_has_the_shared_options() {
                 |arg: &Arg| arg.get_id() == wanted.get_id() && arg.get_help() == wanted.get_help();
             assert!(command.get_arguments().any(is_same), "{name} lacks {}", wanted.get_id());
         }
+    }
+}
+
+#[test]
+fn short_help_has_one_line_for_the_shared_options() {
+    for (name, mut command) in commands() {
+        let short = command.render_help().to_string();
+        let long = command.render_long_help().to_string();
+        assert!(
+            short.contains("Shared options") && !short.contains("--cacert <"),
+            "{name}: {short}"
+        );
+        assert!(!short.contains("Connection:"), "{name}: {short}");
+        assert!(!long.contains("Shared options") && long.contains("--cacert <"), "{name}: {long}");
+        assert_eq!(short.contains("Examples:"), long.contains("Examples:"), "{name}");
     }
 }
 

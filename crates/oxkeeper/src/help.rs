@@ -1,8 +1,10 @@
-//! The overview of `oxkeeper --help`, and the commands that other tools' verbs stand for.
+//! The overview of `oxkeeper --help`, the short help of `-h`, and the
+//! commands that other tools' verbs stand for.
 
 use std::fmt::Write as _;
 
-use clap::Command;
+use clap::{Arg, Args, Command};
+use command_line::TargetArgs;
 
 const GROUPS: [(&str, &str); 8] = [
     ("Nodes", "get set create ls rm stat watch cli"),
@@ -27,6 +29,33 @@ Examples:
 
 Commands that reach a server take --servers, --admin, --auth, --tls-dir and --context,
 before or after the verb. `oxkeeper COMMAND --help` has the rest.";
+
+const SHARED_OPTIONS: &str =
+    "Shared options: --servers, --auth, --tls-dir, --json and more; see --help";
+
+/// In `-h` of every command, one line takes the place of the shared options.
+pub(crate) fn shortened(command: Command) -> Command {
+    shorten(command, &TargetArgs::augment_args(Command::new("")), false)
+}
+
+/// A subcommand `inherits` the shared options of its parent, but clap adds them only later.
+fn shorten(mut command: Command, shared: &Command, inherits: bool) -> Command {
+    let is_shared = |arg: &Arg| {
+        let mut options = shared.get_arguments();
+        options.any(|option| option.get_id() == arg.get_id() && option.get_help() == arg.get_help())
+    };
+    let has_shared =
+        inherits || command.get_arguments().any(|arg| arg.get_id() == "servers" && is_shared(arg));
+    if has_shared {
+        let examples = command.get_after_help().cloned().unwrap_or_default();
+        let long = command.get_after_long_help().unwrap_or(&examples).clone();
+        command = command
+            .mut_args(|arg| if is_shared(&arg) { arg.hide_short_help(true) } else { arg })
+            .after_help(format!("{SHARED_OPTIONS}\n\n{examples}"))
+            .after_long_help(long);
+    }
+    command.mut_subcommands(|below| shorten(below, shared, has_shared))
+}
 
 pub(crate) fn grouped(command: Command) -> Command {
     let mut groups = String::new();
