@@ -2,13 +2,17 @@
 
 use super::host::Host;
 
-/// Types keys into a terminal of 80 by 12, and checks the screen's size and the terminal's mode.
+/// Types keys into a terminal of 80 by 12, and checks the screen's size, that it names a client,
+/// and the terminal's mode.
 const USER: &str = r#"
-import fcntl, os, pty, re, signal, struct, subprocess, sys, termios
+import atexit, fcntl, os, pty, re, signal, struct, subprocess, sys, termios
 main, terminal = pty.openpty()
 fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", 12, 80, 0, 0))
 before = termios.tcgetattr(terminal)
-top = subprocess.Popen(["./oxkeeper", "top"], stdin=terminal, stdout=terminal, env={"TERM": "xterm"},
+client = subprocess.Popen(["./oxkeeper", "watch", "/", "--servers", "127.0.0.1:2181", "--auth", "digest:billing:pw"],
+                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+atexit.register(client.kill)
+top = subprocess.Popen(["./oxkeeper", "top", "--sort", "watches"], stdin=terminal, stdout=terminal, env={"TERM": "xterm"},
                        preexec_fn=os.setpgrp)
 seen = b""
 def wait_for(text):
@@ -16,6 +20,7 @@ def wait_for(text):
     while text not in seen:
         seen += os.read(main, 65536)
 wait_for(b"q:quit")
+wait_for(b"127.0.0.1 digest:billing")
 os.write(main, b"w")
 wait_for(b"\x1b[7mw:writes")
 assert max(int(row) for row in re.findall(rb"\x1b\[(\d+);\d+H", seen)) == 12 and b"\n" not in seen

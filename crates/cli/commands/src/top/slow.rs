@@ -5,7 +5,7 @@ use command_line::{Failure, duration_with_unit, escape_controls, time_text};
 use ops::reports::incidents::{remarks, scope, slow_requests};
 use ops::reports::load::Answer;
 
-use super::table::{List, endpoint, number};
+use super::table::{List, Row, endpoint, number, who};
 
 const HEADINGS: [&str; 8] =
     ["TOTAL ms", "QUEUE", "LIMIT", "LEADER", "LOG SYNC", "QUORUM", "APPLY", " SEND"];
@@ -20,26 +20,32 @@ pub(super) fn lists(answers: &[Answer], rows: usize) -> [List; 2] {
     let servers = answers.iter().filter_map(server).chain(remarks(answers));
     let mut requests = Vec::from_iter(slow_requests(answers, rows).iter().map(row));
     if requests.is_empty() {
-        requests.push(format!(
-            "None in the last {KEPT_MINUTES} minutes{}; --threshold keeps faster ones.",
-            scope(answers)
-        ));
+        requests.push(
+            format!(
+                "None in the last {KEPT_MINUTES} minutes{}; --threshold keeps faster ones.",
+                scope(answers)
+            )
+            .into(),
+        );
     }
     [
         List {
             name: "SERVER",
-            heading: "SERVER".to_owned(),
-            rows: servers.map(|line| escape_controls(&line)).collect(),
+            heading: "SERVER".to_owned().into(),
+            rows: servers.map(|line| escape_controls(&line).into()).collect(),
         },
         List {
             name: "REQUEST",
-            heading: format!("{}  REQUEST", HEADINGS.join(" ")),
+            heading: Row {
+                wide: format!("{}  REQUEST", HEADINGS.join(" ")),
+                narrow: "TOTAL ms  LONGEST STAGE  CLIENT AND REQUEST".to_owned(),
+            },
             rows: requests,
         },
     ]
 }
 
-fn row(request: &SlowRequest) -> String {
+fn row(request: &SlowRequest) -> Row {
     let SlowRequest { time, kind, path, client, answered, total_ms, stages } = request;
     let cell = |(ms, heading): (f64, &str)| format!("{:>1$} ", number(ms), heading.len());
     let cells: String =
@@ -47,14 +53,19 @@ fn row(request: &SlowRequest) -> String {
     let path = path.as_ref().map(|path| format!(" {path}")).unwrap_or_default();
     let identities: String =
         client.identities.iter().map(|identity| format!(" {identity}")).collect();
-    escape_controls(&format!(
-        "{cells} {kind}{path}{} from {}{identities} session {} on {} at {}",
-        if *answered { "" } else { " (unanswered)" },
-        endpoint(client),
-        client.session,
-        client.server,
-        time_text(*time)
-    ))
+    let request = format!("{kind}{path}{}", if *answered { "" } else { " (unanswered)" });
+    let session =
+        format!("session {} on {} at {}", client.session, client.server, time_text(*time));
+    let stages = stages.values().into_iter().zip(HEADINGS.into_iter().skip(1));
+    let (stage_ms, stage) = stages.max_by(|(a, _), (b, _)| a.total_cmp(b)).unwrap_or_default();
+    let longest = format!("{:>8} {:>5} {:<8}", number(*total_ms), number(stage_ms), stage.trim());
+    Row {
+        wide: escape_controls(&format!(
+            "{cells} {request} from {}{identities} {session}",
+            endpoint(client)
+        )),
+        narrow: escape_controls(&format!("{longest}  {} {request} {session}", who(client))),
+    }
 }
 
 /// Fails unless every server that reported `before` has taken the threshold.

@@ -8,18 +8,36 @@ use ops::reports::load::Answer;
 
 const HEADINGS: [&str; 8] =
     ["READ/s", "WRITE/s", "IN B/s", "OUT B/s", "LIMIT/s", "CONNS", "WATCHES", "EPHEM"];
+/// Each figure that the rows can be sorted by is still among these.
+const NARROW_HEADINGS: [&str; 6] = ["READ/s", "WRITE/s", "  B/s", "LIMIT/s", "WATCHES", "EPHEM"];
 
 /// One list: of servers, sessions, addresses, identities, subtrees or slow requests.
 pub(super) struct List {
     pub name: &'static str,
-    pub heading: String,
-    pub rows: Vec<String>,
+    pub heading: Row,
+    pub rows: Vec<Row>,
+}
+
+/// One line of a list, in two forms.
+pub(super) struct Row {
+    pub wide: String,
+    /// For a narrow terminal: fewer figures, and then who the client is.
+    pub narrow: String,
+}
+
+impl From<String> for Row {
+    fn from(text: String) -> Self {
+        Row { wide: text.clone(), narrow: text }
+    }
 }
 
 /// An empty list is left out.
 pub(super) fn render(lists: &[List]) -> String {
     let lists = lists.iter().filter(|list| !list.rows.is_empty());
-    let lists = lists.map(|list| format!("{}\n{}", list.heading, list.rows.join("\n")));
+    let lists = lists.map(|list| {
+        let rows: Vec<&str> = list.rows.iter().map(|row| row.wide.as_str()).collect();
+        format!("{}\n{}", list.heading.wide, rows.join("\n"))
+    });
     lists.collect::<Vec<_>>().join("\n\n")
 }
 
@@ -35,10 +53,11 @@ pub(super) fn lists(answers: &[Answer], load: &Load, rows: usize) -> [List; 5] {
         }
     });
     let sessions = load.sessions.iter().map(|row| {
-        let Client { session, server, identities, .. } = &row.client;
-        let name =
+        let Client { session, server, identities, port, .. } = &row.client;
+        let wide =
             format!("{session} {} on {server} {}", endpoint(&row.client), identities.join(" "));
-        (Some(&row.figures), name)
+        let narrow = format!("{} {session} on {server} from port {port}", who(&row.client));
+        (Some(&row.figures), Row { wide, narrow })
     });
     let addresses = load.addresses.iter().map(|row| (Some(&row.figures), row.address.clone()));
     let identities = load.identities.iter().map(|row| (Some(&row.figures), row.identity.clone()));
@@ -56,17 +75,38 @@ pub(super) fn endpoint(client: &Client) -> String {
     client::Server { host: client.address.clone(), port: client.port }.to_string()
 }
 
-fn list<'a>(name: &'static str, rows: impl Iterator<Item = (Option<&'a Figures>, String)>) -> List {
-    let row = |(figures, name): (Option<&Figures>, String)| {
-        let cells = figures.map_or([None; 8], cells);
-        line(&cells.map(|cell| cell.map_or("-".to_owned(), number)), &name)
-    };
-    List { name, heading: line(&HEADINGS.map(str::to_owned), name), rows: rows.map(row).collect() }
+/// The client's address and identities.
+pub(super) fn who(client: &Client) -> String {
+    format!("{} {}", client.address, client.identities.join(" ")).trim_end().to_owned()
 }
 
-fn line(cells: &[String], name: &str) -> String {
+fn list<'a, Name: Into<Row>>(
+    name: &'static str,
+    rows: impl Iterator<Item = (Option<&'a Figures>, Name)>,
+) -> List {
+    let text = |cell: Option<f64>| cell.map_or("-".to_owned(), number);
+    let row = |(figures, name): (Option<&Figures>, Name)| {
+        let name: Row = name.into();
+        let wide = figures.map_or([None; 8], cells);
+        let [reads, writes, _, _, limited, _, watches, ephemerals] = wide;
+        let bytes =
+            figures.map(|figures| figures.bytes_in_per_second + figures.bytes_out_per_second);
+        let narrow = [reads, writes, bytes, limited, watches, ephemerals];
+        Row {
+            wide: line(&wide.map(text), &HEADINGS, &name.wide),
+            narrow: line(&narrow.map(text), &NARROW_HEADINGS, &name.narrow),
+        }
+    };
+    let heading = Row {
+        wide: format!("{}  {name}", HEADINGS.join(" ")),
+        narrow: format!("{}  {name}", NARROW_HEADINGS.join(" ")),
+    };
+    List { name, heading, rows: rows.map(row).collect() }
+}
+
+fn line(cells: &[String], headings: &[&str], name: &str) -> String {
     let mut text = String::new();
-    for (cell, heading) in cells.iter().zip(HEADINGS) {
+    for (cell, heading) in cells.iter().zip(headings) {
         let _ = write!(text, "{cell:>width$} ", width = heading.len());
     }
     format!("{text} {}", escape_controls(name.trim_end()))

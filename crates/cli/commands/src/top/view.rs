@@ -6,7 +6,7 @@ use crossterm::style::{StyledContent, Stylize, style};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use super::screen::Line;
-use super::table::List;
+use super::table::{List, Row};
 
 const SORT_KEYS: [(char, Sort); 6] = [
     ('n', Sort::Requests),
@@ -17,6 +17,8 @@ const SORT_KEYS: [(char, Sort); 6] = [
     ('e', Sort::Ephemerals),
 ];
 const SCROLL_COLUMNS: usize = 16;
+/// In a narrower terminal, a wide row would end before the identity of its client.
+const WIDE_MIN_COLUMNS: usize = 132;
 
 pub(super) struct View {
     /// `None` for slow requests, which have one order.
@@ -59,7 +61,7 @@ impl View {
 
     pub fn draw(&mut self, width: usize, height: usize, lists: &[List]) -> Vec<Line> {
         self.only = self.only.filter(|at| *at < lists.len());
-        let body = self.body(lists, height.saturating_sub(2));
+        let body = self.body(lists, width, height.saturating_sub(2));
         let widest = body.iter().map(|line| line.content().width()).max().unwrap_or(0);
         self.first_column = self.first_column.min(widest.saturating_sub(width));
         let mut lines = vec![clip(&self.title(), 0, width)];
@@ -86,10 +88,18 @@ impl View {
         [style("Sort".to_owned())].into_iter().chain(choices).collect()
     }
 
-    fn body<'a>(&mut self, lists: &'a [List], height: usize) -> Vec<StyledContent<String>> {
+    fn body<'a>(
+        &mut self,
+        lists: &'a [List],
+        width: usize,
+        height: usize,
+    ) -> Vec<StyledContent<String>> {
+        let text = |row: &Row| {
+            if width < WIDE_MIN_COLUMNS { row.narrow.clone() } else { row.wide.clone() }
+        };
         let section = |list: &'a List, first: usize, count: usize| {
-            let rows = list.rows.iter().skip(first).take(count).cloned().map(style);
-            [list.heading.clone().bold()].into_iter().chain(rows)
+            let rows = list.rows.iter().skip(first).take(count).map(text).map(style);
+            [text(&list.heading).bold()].into_iter().chain(rows)
         };
         if let Some(list) = self.only.map(|at| &lists[at]) {
             let room = height.saturating_sub(1);
@@ -139,7 +149,7 @@ mod tests {
     fn screen(view: &mut View, width: usize, height: usize) -> Vec<String> {
         let list = |(name, count): (&'static str, usize)| {
             let rows = (0..count).map(|row| format!("{name}{row} {}end", "-".repeat(100)));
-            List { name, heading: name.to_owned(), rows: rows.collect() }
+            List { name, heading: name.to_owned().into(), rows: rows.map(Row::from).collect() }
         };
         let lists = [("A", 3), ("B", 200), ("C", 0), ("D", 1), ("E", 50)].map(list);
         view.draw(width, height, &lists).iter().map(text).collect()
