@@ -18,6 +18,7 @@ test("shows roles, charts and findings, and transfers the leader", async ({ page
   const leader = await cluster.leader();
   await page.goto(`http://${cluster.server(1).admin}/`);
   await expect(page.getByRole("heading", { name: "Healthy 3 of 3 servers serving" })).toBeVisible();
+  await expect(page.getByRole("banner")).toContainText("127.0.0.1");
   await expect(page.getByText("1 more server may fail")).toBeVisible();
   await expect(page.getByRole("img", { name: `Server ${leader.id}: Leader` })).toBeVisible();
   await expect(member(page, 2).locator('[data-title="Lag"]')).toHaveText("0");

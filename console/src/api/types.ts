@@ -45,6 +45,7 @@ export interface Member {
 }
 
 export interface Ensemble {
+  name: string;
   server: number;
   standalone: boolean;
   leader: number | null;

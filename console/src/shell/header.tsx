@@ -1,5 +1,7 @@
 import { authorization, signOut } from "../api/credentials";
-import type { Session } from "../api/types";
+import { get } from "../api/http";
+import { useQuery } from "../api/query";
+import type { Ensemble, Session } from "../api/types";
 import { Badge } from "../components/controls";
 import { Icon } from "../components/icon";
 import { Name } from "../components/text";
@@ -7,6 +9,19 @@ import { t } from "../i18n";
 import { language, theme } from "../preferences";
 import { href, VIEWS, type View } from "../router";
 import { signingIn } from "./sign-in-state";
+
+/** Members change, and a forwarded port may come to lead to another ensemble. */
+const NAME_POLL_MS = 30_000;
+
+function EnsembleName() {
+  const name = useQuery([], (signal) => get<Ensemble>("ensemble", {}, signal), NAME_POLL_MS).data?.name;
+  if (!name) return null;
+  return (
+    <strong class="ensemble-name" title={name}>
+      <Name text={name} />
+    </strong>
+  );
+}
 
 export function Header({ view, session }: { view?: View; session?: Session }) {
   const otherTheme = theme.value === "dark" ? "light" : "dark";
@@ -17,6 +32,7 @@ export function Header({ view, session }: { view?: View; session?: Session }) {
         <img src="icon.svg" alt="" width="26" height="26" />
         Oxkeeper
       </a>
+      {session && !session.sign_in_required && <EnsembleName />}
       <nav aria-label={t.shell.views}>
         {VIEWS.map((name) => (
           <a key={name} href={href(name)} aria-current={name === view ? "page" : undefined}>

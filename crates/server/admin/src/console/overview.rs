@@ -7,7 +7,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::Value;
-use server::control::{Detail, wall_ms};
+use server::control::{Detail, ServerHandle, wall_ms};
 use tokio::sync::Mutex;
 use tokio::task::spawn_blocking;
 
@@ -36,10 +36,37 @@ pub(super) async fn get(State(admin): State<Arc<Admin>>) -> Result<Response, Rou
     let ask = move || {
         let time_ms = wall_ms();
         let mut answer = describe(&admin.server, Detail::Counters);
+        answer["name"] = name(&admin.server, &answer["members"]).into();
         answer["time"] = time_ms.into();
         json_response(&last.insert((Instant::now(), answer)).1)
     };
     spawn_blocking(ask)
         .await
         .map_err(|error| RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, error))
+}
+
+/// The first `ensembleAuthName`, or else the members' hosts. Behind a forwarded port, the browser's
+/// address does not tell one ensemble from another.
+fn name(server: &ServerHandle, members: &Value) -> String {
+    let config = server.config();
+    if let Some(name) = config.auth.ensemble_names.iter().flatten().find(|name| !name.is_empty()) {
+        return name.clone();
+    }
+    let own_host = || {
+        let entry = server.environment().into_iter().find(|(key, _)| *key == "host.name");
+        entry.map(|(_, host)| host).unwrap_or_default()
+    };
+    let host = |member: &Value| {
+        let listed = member["address"].as_str().and_then(first_host);
+        listed.filter(|host| !net::is_wildcard(host)).map_or_else(own_host, str::to_owned)
+    };
+    let mut hosts: Vec<String> = members.as_array().into_iter().flatten().map(host).collect();
+    hosts.dedup();
+    hosts.join(", ")
+}
+
+/// The host with which the value of a `server.N` line begins.
+fn first_host(line: &str) -> Option<&str> {
+    let bracketed = line.strip_prefix('[').and_then(|rest| rest.split_once(']'));
+    bracketed.or(line.split_once(':')).map(|(host, _)| host)
 }
