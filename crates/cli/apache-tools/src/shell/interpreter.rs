@@ -263,6 +263,9 @@ impl<'a> Shell<'a> {
         };
         let is_terminal = self.is_terminal;
         let is_endless = matches!(&*words[0], "watch" | "top");
+        let changes_many = matches!(&*words[0], "deleteall" | "import");
+        // The handler stays, so it would keep Ctrl-C from ending a script.
+        let catches_ctrl_c = is_terminal || changes_many && !context.stdin_is_script;
         let patience = self.startup.timeout()?.max(OUTAGE_MIN);
         let client = &self.client;
         let command = async {
@@ -275,7 +278,11 @@ impl<'a> Shell<'a> {
                 }
                 outcome = commands::run(&context, words) => outcome,
                 // Only the command ends, not the shell.
-                _ = tokio::signal::ctrl_c(), if is_terminal => Ok(()),
+                _ = tokio::signal::ctrl_c(), if catches_ctrl_c => {
+                    let text = "Interrupted: a part of the nodes may be changed already";
+                    let failure = Failure { exit_code: 130, ..Failure::new(text) };
+                    if changes_many { Err(failure) } else { Ok(()) }
+                }
             }
         };
         let console = self.prints_watches.then_some(self.console);

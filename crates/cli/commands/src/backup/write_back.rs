@@ -7,6 +7,7 @@ use ops::runtime::wait_for;
 use serde_json::Value;
 
 use super::{Terminal, WriteArgs};
+use crate::process::report_interruption;
 
 /// When a command without a terminal needs `--yes`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -54,6 +55,8 @@ pub(super) fn run(
         return allowed.and(printed);
     }
 
+    let consequence = "only a part may be restored. Run the command again to finish";
+    wait_for(async { report_interruption(output, consequence) })?;
     let warnings = plan.apply(connect, &Terminal(output))?;
     let printed = print_result(&report, Some(&warnings), output);
     options.check_whole(&warnings, "the restore is incomplete", "--partial")?;

@@ -12,6 +12,7 @@ use serde_json::json;
 use super::exclude::{Pattern, is_bookkeeping};
 use super::source::{self, Files};
 use super::{MANY_DELETIONS, child_prefix, descendants};
+use crate::process::report_interruption;
 
 /// The default of `jute.maxbuffer`: the longest request that a server accepts.
 const REQUEST_BYTES_DEFAULT: usize = 0xf_ffff;
@@ -81,6 +82,9 @@ impl Args {
             {
                 confirm(&format!("on {}, {plan}", connection.port.servers)).await?;
                 agreed = deleted;
+            }
+            if attempt == 1 {
+                report_interruption(output, "the push may be incomplete; run it again")?;
             }
             let result = self.apply(&client, &tree, &transactions, &mut applied).await;
             match result {
