@@ -50,11 +50,14 @@ enum Audience {
     Clients,
     NamedInRoot,
     Administrators,
+    /// No login is enough.
+    DataDirectory,
 }
 
 fn table() -> Vec<(String, Audience)> {
     let rows = [
         (PUBLIC, Audience::Public),
+        ("POST /access_init", Audience::DataDirectory),
         (CLIENTS, Audience::Clients),
         (JAVA_COMMANDS, Audience::NamedInRoot),
         (ADMINISTRATORS, Audience::Administrators),
@@ -73,6 +76,7 @@ pub fn check(site: &Site, login: Login, place: Place, rights: Rights) -> Vec<Str
     let check = |(line, audience): (String, Audience)| {
         let expected = match audience {
             Audience::Public => true,
+            Audience::DataDirectory => false,
             Audience::Clients => is_client,
             Audience::NamedInRoot => rights != Rights::Client,
             Audience::Administrators => is_administrator,
@@ -214,6 +218,7 @@ fn only_an_administrator_is_told_that_changes_are_hidden() {
             Place::Remote,
         )
         .text()
+        .to_owned()
     };
     for (login, is_told) in [(Login::Named, true), (Login::Anonymous, false), (Login::Super, false)]
     {

@@ -50,7 +50,7 @@ pub fn check_client_port(site: &Site, login: Login, place: Place) -> Vec<String>
         let line = below("/oxkeeper", &format!("{} {}", route.method, route.path));
         let top = route.path.split('/').nth(1).unwrap();
         if !["", "console", "api", "commands"].contains(&top) {
-            rows.push((2181, line, has_login(site.setup, login)));
+            rows.push((2181, line, has_login(site.setup, login) && top != "access_init"));
         } else if route.method != "DELETE" {
             assert_eq!(site.ask_at(2181, &line, login, place).status, 404, "{line}");
         }

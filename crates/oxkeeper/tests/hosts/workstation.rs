@@ -41,7 +41,16 @@ impl Site {
             site.servers.push(site.launch(id));
         }
         site.wait_until_all_serve();
-        site.run("printf pw | on 2 access init boss --password-stdin");
+        let init = "printf pw | on 2 access init boss --password-stdin";
+        if tls.is_empty() {
+            site.run(init);
+        } else {
+            assert!(site.try_run(init).unwrap_err().contains("--data-dir"));
+            let of_another = site.try_run(&format!("{init} --data-dir data1")).unwrap_err();
+            assert!(of_another.contains("not in this server's data directory"), "{of_another}");
+            site.run(&format!("{init} --data-dir data2"));
+            assert_eq!(site.run("find data? -name '*proof*'"), "");
+        }
         eventually(|| site.try_run("ox member list").is_ok());
         Some(site)
     }

@@ -22,6 +22,7 @@
 //! | `/backup/...` | `backup`: snapshots and transactions for `oxkeeper backup` and `undelete` |
 //! | `/`, `/console/`, `/api/...` | `console`: the web console; `api`: its routes that act as a client |
 
+mod access_init;
 mod api;
 mod authorization;
 mod backup;

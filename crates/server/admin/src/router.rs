@@ -7,6 +7,7 @@ use axum::extract::State;
 use axum::middleware::from_fn_with_state;
 use axum::{Extension, Router};
 use config::Config;
+use ops::access::proof::INIT_ROUTE;
 use rbac::Capability::{Administer, Observe, Operate};
 use tracing::warn;
 
@@ -18,7 +19,7 @@ use super::commands::{self, dispatch};
 use super::context::Admin;
 use super::diagnostics::{access_status, health, load, log_level, metrics, ports, top_paths};
 use super::jmx::Exporter;
-use super::{api, backup, changes, console, members, sessions};
+use super::{access_init, api, backup, changes, console, members, sessions};
 
 /// All routes and commands of an admin port with this configuration.
 pub fn admin_routes(config: &Config) -> Routes<impl Sized + use<>> {
@@ -66,6 +67,7 @@ fn routes_without_console() -> Routes<Arc<Admin>> {
             Requirement::Capability(Administer, "access"),
             access_status::get,
         )
+        .route(&format!("POST {INIT_ROUTE}"), Requirement::Proof, access_init::post)
         .route("GET /sessions", sessions::LIST, sessions::list)
         .route("POST /sessions/close", sessions::CLOSE, sessions::close)
         .route("GET /top_paths", observe("topPaths"), top_paths::top)

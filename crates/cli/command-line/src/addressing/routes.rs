@@ -11,6 +11,7 @@ use ops::{Failure, FailureKind, said_once};
 use super::discovery::candidates;
 use super::{Target, parse_servers};
 use crate::client_port::{AskError, ClientPort};
+use crate::output::Output;
 use crate::tls_probe::speaks_tls;
 
 const NEEDS_LOGIN: &str = "the client port needs an administrator's login for this. Pass --auth \
@@ -96,6 +97,24 @@ impl Target {
             }
         }
         Ok(options.open(urls)?)
+    }
+
+    /// The client of the routes on the only named client port, for a request that needs no login.
+    pub async fn routes_of_one_client_port(&self, output: Output) -> Result<AdminClient, Failure> {
+        let port = self.client_port(output).await?;
+        let [server] = &parse_servers(&port.servers)?[..] else {
+            return Err(Failure::invalid("this is for one server; name only it with --servers"));
+        };
+        let ports = port.ask_ports(server).await.map_err(|why| {
+            Failure::new(format!("{server} {why}")).with_kind(FailureKind::Unreachable)
+        })?;
+        if !ports.is_some_and(|ports| ports.has_routes) {
+            let text =
+                format!("{server} is Apache ZooKeeper or an older Oxkeeper; use another member");
+            return Err(Failure::new(text).with_kind(FailureKind::Unsupported));
+        }
+        let options = Options { client_port_tls: port.tls, ..Options::default() };
+        Ok(options.open(vec![client_port_url(server, &options)?])?)
     }
 
     /// How to ask `server` for its ports. The TLS files may be meant for the admin port alone.

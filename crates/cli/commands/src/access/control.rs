@@ -1,5 +1,6 @@
 //! `oxkeeper access`
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use command_line::{Failure, Outcome, Output, Target, TargetArgs, duration, znode_path};
@@ -42,6 +43,9 @@ enum Action {
         /// Read the password from standard input [default: ask in the terminal]
         #[arg(long)]
         password_stdin: bool,
+        /// The server's dataDir, as proof where its own machine is no administrator, as with TLS
+        #[arg(long, value_name = "DIR")]
+        data_dir: Option<PathBuf>,
     },
     /// Enforce users and roles
     #[command(after_help = EXAMPLES)]
@@ -83,8 +87,9 @@ impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
         let (wanted, yes) = match &self.action {
-            Action::Init { name, password_stdin } => {
-                return init::run(&target, name, *password_stdin, output).await;
+            Action::Init { name, password_stdin, data_dir } => {
+                return init::run(&target, name, *password_stdin, data_dir.as_deref(), output)
+                    .await;
             }
             Action::Status => return status(&target, &read(&target, output).await?, output).await,
             Action::Explain { user, path } => {

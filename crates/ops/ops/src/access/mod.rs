@@ -2,6 +2,7 @@
 
 mod change;
 mod plan;
+pub mod proof;
 pub mod report;
 pub mod store;
 pub mod subject;

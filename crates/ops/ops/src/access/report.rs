@@ -25,6 +25,21 @@ pub struct Status {
     pub unlisted_refusals: u64,
 }
 
+impl Status {
+    /// Refuses an administrator whom the server, which is called `name`, would not let in.
+    pub fn require_admin_role(&self, name: &str) -> Result<(), Failure> {
+        if self.accepts_admin_role {
+            return Ok(());
+        }
+        let text = format!(
+            "nothing was changed: {name} would not accept this administrator. It sets \
+             oxkeeper.admin.superUserOnly, has digest logins disabled, or is an older Oxkeeper; \
+             change that, or use the super user"
+        );
+        Err(Failure::new(text).with_kind(FailureKind::Unsupported))
+    }
+}
+
 /// What a server has refused since the mode last changed, or would have in a dry run.
 #[derive(Debug, Clone, Deserialize, Serialize)]
 pub struct Refusal {

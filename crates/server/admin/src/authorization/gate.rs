@@ -110,6 +110,7 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     let mut access = Access::anonymous(admin.server.clone(), &caller, &head, interface);
     let headers = &head.headers;
     let admitted = match caller.entrance {
+        _ if requirement == Requirement::Proof => Ok(()),
         Entrance::HttpPort => admit(&mut access, requirement, is_change, &caller, headers).await,
         Entrance::ClientPort => {
             admit_at_client_port(&mut access, is_change, &caller, headers).await

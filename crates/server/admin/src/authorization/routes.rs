@@ -11,6 +11,8 @@ use rbac::Capability;
 pub enum Requirement {
     /// The route is open, even where authentication is required. Credentials are ignored.
     Public,
+    /// No login, also on a client port. The handler checks a proof of access to the data directory.
+    Proof,
     /// The route is open, but usable credentials count: an administrator gets more memory.
     Anyone,
     /// The route is open, but credentials must be well-formed. It tells callers who they are.
