@@ -12,7 +12,7 @@ fn from_afar(line: &str) -> Result<String, String> {
 #[test]
 fn one_command_admits_one_login_and_changes_nothing_else() {
     let Some(site) = Site::start(Setup::Image, &[]) else { return };
-    assert_fails(from_afar(INIT), "only an administrator");
+    assert_fails(from_afar(INIT), "no administrator yet");
     assert_fails(oxkeeper("access init ops"), "--password-stdin");
     oxkeeper("role grant staged --path /app --permissions r --capability all").unwrap();
     oxkeeper("user add alice --role staged --password-stdin < pw").unwrap();

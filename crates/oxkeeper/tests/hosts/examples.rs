@@ -19,6 +19,7 @@ const SAMPLES: &[(&str, &str)] = &[
     (" s3://bucket/zk", " $PWD/backup/bucket"),
     (" /var/lib/", " $PWD/lib/"),
     (" /logs/", " $PWD/logs/"),
+    (" init admin", " init admin --password-stdin < password.txt"),
     (" --for 1m", " --for 1s"),
     (" /etc/nginx/", " $PWD/etc/"),
 ];
@@ -74,7 +75,7 @@ const BEFORE: &[(&str, &str)] = &[
         session() { oxkeeper stat /held | sed -n 's/^ephemeral.*: //Ip'; }",
     ),
     ("undelete", "oxkeeper rm -r /app"),
-    ("undelete --admin zk1:8080 /app", "ANSWER=y"),
+    ("undelete /app", "ANSWER=y"),
     ("--overwrite /app", "ANSWER=y"),
     ("restore --from /backup/zk --data-dir", "mv lib/zookeeper lib/running"),
     ("restore --from s3", "rm -r lib/zookeeper"),

@@ -35,7 +35,7 @@ pub(crate) async fn post(
     let Ok(Some((name, edit))) = admin.commands.run_blocking(&access, redeem).await else {
         let text = "the proof is not in this server's data directory. Run `oxkeeper access init` \
                     on its host with its dataDir, or without --data-dir as the super user";
-        return Err(RouteError::new(StatusCode::FORBIDDEN, text));
+        return Err(RouteError::new(StatusCode::FORBIDDEN, text).with("code", "not_administrator"));
     };
     info!(
         "Admin access granted: {} has shown that it can write to the data directory",

@@ -287,11 +287,13 @@ impl Target {
     /// The target that leads to the client port of `url`, which is one of [`Target::admin`].
     #[must_use]
     pub fn beside(&self, url: &Url) -> Self {
-        if self.has_servers() && (!self.is_default() || is_client_port(url)) {
+        if self.has_servers() && is_client_port(url) {
             return self.clone();
         }
-        let admin = Some(Address { text: url.to_string(), source: Source::Option });
-        Target { servers: None, admin, later_admin: None, ..self.clone() }
+        let source = self.admin.as_ref().map_or(Source::Default, |admin| admin.source);
+        let admin = Some(Address { text: url.to_string(), source });
+        let servers = self.servers.clone().filter(|_| !self.is_default());
+        Target { servers, admin, later_admin: None, ..self.clone() }
     }
 
     fn logged_in(&self) -> Options {

@@ -44,7 +44,7 @@ enum Action {
         #[arg(long)]
         password_stdin: bool,
         /// The server's dataDir, as proof where its own machine is no administrator, as with TLS
-        #[arg(long, value_name = "DIR")]
+        #[arg(long, value_name = "DIR", value_parser = command_line::local_dir())]
         data_dir: Option<PathBuf>,
     },
     /// Enforce users and roles

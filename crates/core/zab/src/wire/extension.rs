@@ -318,7 +318,7 @@ mod tests {
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
             assert!(
-                (0..bytes.len() - size_of::<i32>() - 4 * size_of::<bool>() - size_of::<i64>())
+                (0..bytes.len() - size_of::<i32>() - 5 * size_of::<bool>() - size_of::<i64>())
                     .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
             );
         }

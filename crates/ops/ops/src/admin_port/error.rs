@@ -73,7 +73,10 @@ impl Error {
     pub fn cause(&self) -> String {
         match self {
             Error::Io { cause, advice, .. } => format!("it cannot be reached: {cause}. {advice}"),
-            Error::Refused { status, message, .. } => format!("{message}{}", next_step(*status)),
+            Error::Refused { status: StatusCode::BAD_GATEWAY, message, .. } => message.clone(),
+            Error::Refused { status, message, .. } => {
+                format!("{message} (status {}){}", status.as_u16(), next_step(*status))
+            }
             other => other.to_string(),
         }
     }
