@@ -21,6 +21,15 @@ pub fn password(question: &str) -> Result<Option<String>, Failure> {
     if !io::stdin().is_terminal() {
         return Ok(None);
     }
+    read_password(question)
+}
+
+/// As [`password`], also if standard input is a pipe with other data.
+pub(crate) fn login_password(question: &str) -> Result<Option<String>, Failure> {
+    if io::stderr().is_terminal() { read_password(question) } else { password(question) }
+}
+
+fn read_password(question: &str) -> Result<Option<String>, Failure> {
     rpassword::prompt_password(format!("{} ", escape_controls(question)))
         .map(Some)
         .map_err(|why| Failure::new(format!("cannot read the password from the terminal: {why}")))

@@ -147,6 +147,14 @@ impl Table {
         self.by_name.get(user).is_some_and(|number| self.users[*number].has_admin_role)
     }
 
+    /// Whether `ids` prove a present password of a user with [`ADMIN_ROLE`].
+    pub fn has_admin_password(&self, ids: &[Id]) -> bool {
+        let logins = ids.iter().filter(|id| id.scheme() == USER_SCHEME);
+        logins
+            .filter_map(|id| self.by_password.get(id.text()))
+            .any(|number| self.users[*number].has_admin_role)
+    }
+
     /// The user, if `id` stands for one of its present passwords.
     pub fn password_user(&self, id: &Id) -> Option<&str> {
         let number = self.by_password.get(id.text()).filter(|_| id.scheme() == USER_SCHEME)?;

@@ -33,6 +33,14 @@ impl Report {
         looked_at.extend(evidence.data.iter().map(|data| data.dirs.data_dir.display().to_string()));
         looked_at.extend(evidence.servers.iter().map(|server| server.address()));
         let mut not_seen: Vec<String> = evidence.missed.clone();
+        let reported = evidence.only_reported();
+        looked_at.extend(reported.iter().map(|member| {
+            format!("server {} ({})", member.id, ops::escape_controls(member.role.name()))
+        }));
+        if evidence.has_unknown_members() {
+            let advice = "name them all, or one with --servers and an administrator's login";
+            not_seen.push(format!("whether the other members serve; {advice}"));
+        }
         for data in &evidence.data {
             if let crate::evidence::History::Unknown(reason) = &data.history {
                 not_seen.push(format!("the history in {}: {reason}", data.dirs.data_dir.display()));

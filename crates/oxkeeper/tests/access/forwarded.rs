@@ -9,7 +9,7 @@ use super::is_administrator;
 use super::site::{Login, Place, Setup, Site};
 
 const FORWARDED: &str = "GET /load, PUT /slow_threshold, GET /access_status, GET /sessions, \
-    POST /sessions/close, GET /changes, GET /backup/status, GET /backup/snapshot, GET /backup/log";
+    GET /members, POST /sessions/close, GET /changes, GET /backup/status, GET /backup/snapshot, GET /backup/log";
 
 /// Neither the own machine nor the ACL of `/` opens the routes of the client port.
 fn has_login(setup: Setup, login: Login) -> bool {
@@ -113,7 +113,9 @@ fn the_switches_of_a_member_hold_on_its_client_port_and_for_other_members() {
         ("GET /changes?path=/", Login::Super, "oxkeeper.changeFeed"),
         ("GET /load", Login::Ordinary, "superUserOnly"),
     ] {
-        for (port, prefix) in [(8080, "/servers/2"), (2182, "/oxkeeper")] {
+        for (port, prefix) in
+            [(8080, "/servers/2"), (2182, "/oxkeeper"), (2182, "/oxkeeper/servers/1")]
+        {
             let answer = site.ask_at(port, &below(prefix, line), login, Place::Local);
             assert_eq!((answer.status, answer.text().contains(setting)), (403, true), "{line}");
         }
@@ -121,10 +123,23 @@ fn the_switches_of_a_member_hold_on_its_client_port_and_for_other_members() {
 }
 
 #[test]
-fn a_server_that_requires_https_has_no_routes_on_a_plain_client_port() {
+fn a_server_that_requires_https_serves_no_plain_caller() {
     let Some(site) = Site::start_pair(Setup::OpenRoot, &["admin.forceHttps=true"]) else { return };
-    let answer = site.ask_at(2182, "GET /oxkeeper/load", Login::Super, Place::Local);
-    assert_eq!((answer.status, answer.text().contains("forceHttps")), (403, true));
+    for (port, line) in [(2182, "GET /oxkeeper/load"), (8080, "GET /servers/2/load")] {
+        let answer = site.ask_at(port, line, Login::Super, Place::Local);
+        assert_eq!((answer.status, answer.text().contains("forceHttps")), (403, true), "{line}");
+    }
+}
+
+#[test]
+fn the_first_administrator_gets_in_where_clients_need_sasl() {
+    let Some(site) = Site::start(Setup::RequiredSasl, &[]) else { return };
+    let status = |login| site.ask_at(2181, "GET /oxkeeper/load", login, Place::Remote).status;
+    assert_eq!(status(Login::Named), 401);
+    let init =
+        format!("access init ops --data-dir {} --password-stdin < pw", site.data_dir().display());
+    super::command::oxkeeper(&init).unwrap();
+    assert_eq!([Login::Named, Login::Ordinary].map(status), [200, 401]);
 }
 
 #[test]

@@ -194,6 +194,11 @@ impl Site {
         socket
     }
 
+    pub fn data_dir(&self) -> std::path::PathBuf {
+        let (_, folder) = &self.servers[0];
+        folder.path().join("data")
+    }
+
     pub fn log(&self) -> String {
         let (_, folder) = &self.servers[0];
         fs::read_to_string(folder.path().join("log")).unwrap()

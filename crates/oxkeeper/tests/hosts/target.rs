@@ -106,7 +106,7 @@ fn one_address_is_enough_and_no_default_is_used() {
         "cannot be reached",
     );
     fails(&host, "OXKEEPER_SERVERS=localhost:1 ox doctor --seconds 60 --fix", "localhost:1");
-    fails(&host, "ox backup --servers localhost:1 --to other", "cannot find the admin port");
+    fails(&host, "ox backup --servers localhost:1 --to other", "localhost:1: it cannot be reached");
     fails(&host, "echo '{' > config/oxkeeper/contexts.json; ox get /", "is damaged at line");
     // Format 1
     let contexts = r#"{"version":1,"current":"a","contexts":{"a":{"servers":["localhost:3181/r0"],

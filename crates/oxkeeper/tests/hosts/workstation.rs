@@ -86,9 +86,8 @@ impl Site {
     }
 
     fn check_every_command(&self) {
-        // The doctor examines the members' ports themselves.
-        let commands = COMMANDS.replace("ox doctor", "on 1 doctor --servers zk1:2181");
-        self.run(&format!("ROUND=r\n{}", commands.replace("[34]181", "2181")));
+        self.run(&format!("ROUND=r\n{}", COMMANDS.replace("[34]181", "2181")));
+        self.shows("ox doctor --seconds 60", &["server 2 (", "server 3 (", "Healthy"]);
         self.shows("ox status", &["3 of 3 voters"]);
         self.shows("ox events --type start", &["server 1 ", "server 2 ", "server 3 "]);
         let slow = self.run("ox top --slow --once --threshold 7ms");
@@ -136,6 +135,16 @@ fn a_missing_member_is_named_also_without_a_quorum() {
     site.servers.pop();
     eventually(|| site.try_run("ox status").is_err());
     site.shows("ox events", &["server 1 INFO", "server 2 at zk2", "server 3 at zk3"]);
+}
+
+#[test]
+fn a_member_that_hangs_is_named() {
+    let Some(site) = Site::start("", "") else { return };
+    site.run("ox member transfer-leader 1");
+    site.run(&format!("kill -STOP {}", site.servers[1].process.id()));
+    site.shows("ox top --once", &["its election port does not answer"]);
+    let report = site.try_run("ox doctor --seconds 60 --only server-down").unwrap_err();
+    assert!(report.contains("does not answer the named server"), "{report}");
 }
 
 #[test]

@@ -16,7 +16,7 @@ use server::control::{HttpCaller, super_id};
 use tracing::info;
 
 use crate::context::Admin;
-use crate::{Access, RouteError, json_response};
+use crate::{Access, Capability, RouteError, json_response};
 
 const BODY_MAX_BYTES: usize = 16 << 10;
 
@@ -41,6 +41,8 @@ pub(crate) async fn post(
         "Admin access granted: {} has shown that it can write to the data directory",
         access.address()
     );
+    let attempt = access.attempt(Capability::Administer, "accessInit");
+    admin.server.access_log().changed(attempt, Some("proved by a file in the data directory"));
     if !access.is_serving() {
         return Err(RouteError::new(StatusCode::SERVICE_UNAVAILABLE, "this server has no leader"));
     }

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use proto::Id;
-use server::control::{Entrance, Origin, ServerHandle};
+use server::control::{Entrance, Origin, Security, ServerHandle};
 use tls::rustls::pki_types::CertificateDer;
 
 use super::authorization::credentials::CertificateError;
@@ -59,7 +59,7 @@ pub(super) struct Caller {
     pub(super) port: u16,
     pub(super) origin: Origin,
     pub(super) entrance: Entrance,
-    pub(super) is_secure: bool,
+    pub(super) security: Security,
     pub(super) connection: Connection,
     /// The caller's certificate chain; empty if it has presented none.
     pub(super) certificates: Arc<[CertificateDer<'static>]>,

@@ -109,7 +109,9 @@ impl TargetArgs {
         for login in target.logins.iter_mut().filter(|login| user_without_password(login)) {
             // The name is not shown: it may be a password that lacks its user. Without an answer,
             // the name alone is the identity, as in Java.
-            if let Some(password) = prompt::password("Password:")?.filter(|text| !text.is_empty()) {
+            if let Some(password) =
+                prompt::login_password("Password:")?.filter(|text| !text.is_empty())
+            {
                 *login += &format!(":{password}");
             }
         }

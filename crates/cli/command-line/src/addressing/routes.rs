@@ -1,12 +1,15 @@
 //! Finds the HTTP routes of the named servers: on their client ports with an administrator's login,
 //! and otherwise on their admin ports.
 
+use std::time::Duration;
+
 use admin_types::routes::CLIENT_PORT_PREFIX;
 use client::Server;
 use futures_util::future::join_all;
 use net::{Ports, is_loopback};
 use ops::admin_port::{AdminClient, Error, Options, Url, is_client_port, parse_url};
 use ops::{Failure, FailureKind, said_once};
+use tokio::time::timeout;
 
 use super::discovery::candidates;
 use super::{Target, parse_servers};
@@ -14,6 +17,8 @@ use crate::client_port::{AskError, ClientPort};
 use crate::output::Output;
 use crate::tls_probe::speaks_tls;
 
+/// Only a tunnel leads to another machine's loopback port, so a firewall's silence is not awaited.
+const HIDDEN_PORT_TIMEOUT: Duration = Duration::from_secs(1);
 const NEEDS_LOGIN: &str = "the client port needs an administrator's login for this. Pass --auth \
     digest:USER:PASSWORD; `oxkeeper access init USER` on a server's host creates the first one";
 
@@ -57,6 +62,10 @@ struct NoRoutes {
 }
 
 impl NoRoutes {
+    fn is_down(&self) -> bool {
+        matches!(self.admin_port, AdminNotFound::Ask(AskError::Unreachable { .. }))
+    }
+
     /// Whether the server is down, or has the routes and may only be starting.
     fn may_pass(&self) -> bool {
         self.client_port.is_some() || matches!(self.admin_port, AdminNotFound::Ask(_))
@@ -179,7 +188,9 @@ impl Target {
         for candidate in candidates(&server.host, admin) {
             let url =
                 parse_url(&format!("{scheme}://{candidate}")).map_err(AdminNotFound::InvalidUrl)?;
-            match self.ports_at(&url).await {
+            let limit = if is_hidden { HIDDEN_PORT_TIMEOUT } else { Duration::MAX };
+            let answer = timeout(limit, self.ports_at(&url)).await;
+            match answer.map_err(|_| AdminNotFound::OnLoopback)? {
                 Ok(Some(other)) if other.process == ports.process => return Ok(url),
                 Ok(_) => problem.get_or_insert(AdminNotFound::OtherServer { candidate }),
                 Err(_) if is_hidden => problem.get_or_insert(AdminNotFound::OnLoopback),
@@ -222,6 +233,10 @@ fn explain(problems: &[(&Server, NoRoutes)]) -> Failure {
     }));
     match problems.iter().find_map(|(_, problem)| problem.client_port.clone()) {
         Some(refusal) => Failure { message: text, ..refusal },
+        None if problems.iter().all(|(_, problem)| problem.is_down()) => Failure::new(format!(
+            "{text}. Check --servers or OXKEEPER_SERVERS, and that a server runs"
+        ))
+        .with_kind(FailureKind::Unreachable),
         None => Failure::new(format!(
             "cannot find the admin port of {text}. Check --servers, or name that port with --admin"
         ))

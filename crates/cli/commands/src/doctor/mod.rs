@@ -210,7 +210,7 @@ fn examine(args: &Args) -> io::Result<u8> {
     let admin_port = args.admin_port.or(named.admin_port).unwrap_or(ADMIN_PORT);
     let request = Request { targets, admin_port, time, system: "/".into() };
     let until = Instant::now() + time;
-    let mut evidence = Evidence::gather_with(&request, named.tls)?;
+    let mut evidence = Evidence::gather_with(&request, named.tls, named.members)?;
     evidence.ask_protection(&request, until);
     let mut report = match &args.only {
         Some(name) => Report::of_check(&evidence, name),

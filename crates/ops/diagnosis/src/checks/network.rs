@@ -2,8 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use admin_types::members::{Member, Role};
+use ops::escape_controls;
+
 use super::joining;
-use crate::evidence::{Evidence, MemberState, PeerPort, Purpose, Reach, Server};
+use crate::evidence::{Evidence, MemberState, PeerPort, Purpose, Reach, Server, serves};
 use crate::finding::{Problem, Severity};
 use crate::shell::{on, probe_port, show_listener};
 
@@ -76,7 +79,24 @@ pub(super) fn unreachable(evidence: &Evidence) -> Vec<Problem> {
             .cure(cure)
             .routine(member.is_some_and(MemberState::looks_stopped))
     };
-    gone.iter().map(found).collect()
+    gone.iter().map(found).chain(absent(evidence)).collect()
+}
+
+/// A member that does not serve, as the named server sees it.
+fn absent(evidence: &Evidence) -> Vec<Problem> {
+    let found = |member: &Member| {
+        let what = match &member.problem {
+            Some(problem) => {
+                format!("it does not answer the named server ({})", escape_controls(problem))
+            }
+            None => "it has no leader, or is still synchronizing".to_owned(),
+        };
+        let next = evidence.installation.query(evidence.servers.first()?, "srvr");
+        let found = Problem::new(Severity::Broken, format!("server {}", member.id), what, next);
+        Some(found.fix("Run `oxkeeper doctor` on its host."))
+    };
+    let is_absent = |member: &&Member| !serves(member) && member.role != Role::Unknown;
+    evidence.only_reported().into_iter().filter(is_absent).filter_map(found).collect()
 }
 
 /// A member that is down, and whose election port another program has.

@@ -22,6 +22,7 @@ mod process;
 mod protection;
 mod reachability;
 mod recent_txns;
+mod reported;
 mod revocation_lists;
 mod server;
 mod session;
@@ -60,6 +61,7 @@ pub use process::{Process, ServerProcess};
 pub use protection::Protection;
 pub use reachability::{HostName, PeerPort, Purpose, Reach};
 pub use recent_txns::RecentTxns;
+pub(crate) use reported::serves;
 pub use revocation_lists::StaleList;
 pub use server::Server;
 pub use tls_probe::TlsProbe;
@@ -105,6 +107,8 @@ pub struct Evidence {
     pub servers: Vec<Server>,
     /// The TLS ports of configurations that also have a plaintext port.
     pub secure_ports: Vec<SecurePort>,
+    /// The members as a named server sees them. Empty if there is a configuration to go by.
+    pub reported: Vec<admin_types::members::Member>,
     /// The ports between servers.
     pub peer_ports: Vec<PeerPort>,
     /// The members' certificates that fail hostname verification.
@@ -180,12 +184,20 @@ enum Fact {
 impl Evidence {
     /// Runs all probes concurrently. Fails when a configuration cannot be read at all.
     pub fn gather(request: &Request) -> io::Result<Self> {
-        Self::gather_with(request, None)
+        Self::gather_with(request, None, Vec::new())
     }
 
-    /// Gathers the evidence, with the caller's own keys for the TLS ports.
-    pub fn gather_with(request: &Request, tls: Option<Arc<ClientConfig>>) -> io::Result<Self> {
-        let evidence = Evidence { tls, ..Evidence::default() };
+    /// Gathers the evidence, with the caller's own keys for the TLS ports, and the members that a
+    /// named server has reported.
+    pub fn gather_with(
+        request: &Request,
+        tls: Option<Arc<ClientConfig>>,
+        mut reported: Vec<admin_types::members::Member>,
+    ) -> io::Result<Self> {
+        if request.targets.iter().any(|target| matches!(target, Target::Config(_))) {
+            reported.clear();
+        }
+        let evidence = Evidence { tls, reported, ..Evidence::default() };
         evidence.gather_all(request, request, &SystemProperties::from_process([]))
     }
 
@@ -239,6 +251,7 @@ impl Evidence {
             jobs.extend(evidence.host_jobs());
             evidence.run_jobs(jobs, end);
         }
+        evidence.trust_reported();
         evidence.find_other_programs();
         evidence.stale_lists = evidence.configs.iter().flat_map(revocation_lists::stale).collect();
         evidence.examine_certificates(probes, end);

@@ -26,6 +26,7 @@ pub enum Source {
 }
 
 /// What each server is asked.
+#[derive(Clone)]
 pub struct Question {
     pub query: Query,
     /// A threshold of slow requests to set before the query.

@@ -17,7 +17,7 @@ use proto::{AclList, Id, path, perms};
 use rbac::{Capability, Login};
 use server::control::{
     Attempt, Denial, Entrance, Grant, HttpCaller, Interface, MemberPort, Origin, PASSWORD_POLL,
-    Principal, ServerHandle, TooManyAttempts, Verdict,
+    Principal, Security, ServerHandle, TooManyAttempts, Verdict,
 };
 
 use super::credentials::{self, Credentials, CredentialsError};
@@ -40,6 +40,7 @@ pub struct Access {
     address: SocketAddr,
     origin: Origin,
     entrance: Entrance,
+    security: Security,
     interface: Interface,
     ids: Arc<[Id]>,
     digest: Option<Arc<[u8]>>,
@@ -65,6 +66,7 @@ impl Access {
             server,
             connection: caller.connection.clone(),
             entrance: caller.entrance,
+            security: caller.security,
             address: SocketAddr::new(address, caller.port),
             origin,
             interface,
@@ -171,7 +173,12 @@ impl Access {
     }
 
     pub(crate) fn caller(&self) -> HttpCaller {
-        HttpCaller { address: self.address, origin: self.origin, ids: self.ids.clone() }
+        HttpCaller {
+            address: self.address,
+            origin: self.origin,
+            ids: self.ids.clone(),
+            security: self.security,
+        }
     }
 
     /// Whether a restore by this caller may bring other users, roles and limits.

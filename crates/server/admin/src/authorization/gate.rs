@@ -11,7 +11,7 @@ use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use rbac::Capability;
-use server::control::{AccessLog, Attempt, Entrance, Interface, Outcome};
+use server::control::{AccessLog, Attempt, Entrance, Interface, Outcome, Security};
 use tracing::error;
 
 use super::access::Access;
@@ -112,13 +112,9 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     let admitted = match caller.entrance {
         _ if requirement == Requirement::Proof => Ok(()),
         Entrance::HttpPort => admit(&mut access, requirement, is_change, &caller, headers).await,
-        Entrance::ClientPort => {
-            admit_at_client_port(&mut access, is_change, &caller, headers).await
+        Entrance::ClientPort | Entrance::Member => {
+            admit_administrator(&mut access, is_change, &caller, headers).await
         }
-        Entrance::Member => access.sign_in(&caller, &HeaderMap::new()).and_then(|()| {
-            access.note_grant();
-            access.require_administrator()
-        }),
     };
     head.extensions.insert(access.clone());
     let account = access.memory();
@@ -164,23 +160,24 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     Ok(response.map(|body| with_guard(with_check(body, check), reserved)))
 }
 
-/// Whatever the route requires, a client port takes only an administrator's login, and only with
-/// the TLS that the admin port requires.
-async fn admit_at_client_port(
+/// Whatever the route requires, only an administrator comes in through a client port or another
+/// member, and only with the TLS that the admin port requires.
+async fn admit_administrator(
     access: &mut Access,
     is_change: bool,
     caller: &Caller,
     headers: &HeaderMap,
 ) -> Result<(), Refusal> {
     let settings = &access.config().admin;
-    let presented = super::credentials::presented_ids(access.server(), caller);
-    let has_certificate = presented.as_ref().is_ok_and(|ids| !ids.is_empty());
-    if settings.force_https
-        && !(caller.is_secure && (has_certificate || !settings.need_client_auth))
-    {
+    if caller.security < Security::new(settings.force_https, settings.need_client_auth) {
         return Err(Refusal::NeedsTls);
     }
-    admit(access, Requirement::Client, is_change, caller, headers).await?;
+    if caller.entrance == Entrance::Member {
+        access.sign_in(caller, &HeaderMap::new())?;
+        access.note_grant();
+    } else {
+        admit(access, Requirement::Client, is_change, caller, headers).await?;
+    }
     access.require_administrator()
 }
 

@@ -15,7 +15,9 @@ use axum::{Extension, Router};
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use server::control::{AdminCounter, Entrance, Handover, Origin, ServerHandle, descriptors_max};
+use server::control::{
+    AdminCounter, Entrance, Handover, Origin, Security, ServerHandle, descriptors_max,
+};
 use server::memory_limit;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -119,7 +121,7 @@ impl Endpoint {
             port: caller.address.port(),
             origin: caller.origin,
             entrance,
-            is_secure: tls.is_some(),
+            security: caller.security,
             connection,
             certificates: Arc::default(),
             presented_ids: Arc::new(Ok(proved).into()),
@@ -143,7 +145,7 @@ impl Endpoint {
                     port: caller.port(),
                     origin,
                     entrance: Entrance::HttpPort,
-                    is_secure: conn.is_secure,
+                    security: Security::new(conn.is_secure, !conn.certificates.is_empty()),
                     connection,
                     certificates: conn.certificates.into(),
                     presented_ids: Arc::default(),
@@ -164,7 +166,7 @@ impl Endpoint {
         // The idle timeout applies before a request's head is complete, and within its body.
         let idle = u64::try_from(self.server.config().admin.idle_timeout_ms).ok();
         let idle = idle.filter(|idle_ms| *idle_ms > 0).map(Duration::from_millis);
-        let Caller { address, entrance, is_secure, .. } = caller;
+        let Caller { address, entrance, security, .. } = caller;
         let begin_request = move |mut request: Request| async move {
             // One request a round, so that a connection that pipelines delays no other.
             tokio::task::yield_now().await;
@@ -174,7 +176,7 @@ impl Endpoint {
         // A layer of the router itself would copy every route for each connection.
         let router = Router::new().fallback_service(self.router);
         let mut router = router.layer(map_request(begin_request)).layer(Extension(caller));
-        match (&self.transport, is_secure) {
+        match (&self.transport, security != Security::Plain) {
             (Transport::Secure(_) | Transport::Either(_), true) => {
                 router = router.layer(map_response(add_hsts))
             }

@@ -32,10 +32,11 @@ use crate::http::endpoint::BUFFER_MAX_BYTES;
 use crate::http::route_error::{RouteError, json_response};
 
 /// The routes that a member serves to another: those about what only it knows.
-pub(crate) const ROUTES: [&str; 9] = [
+pub(crate) const ROUTES: [&str; 10] = [
     admin_types::query::ROUTE,
     admin_types::slow::THRESHOLD_ROUTE,
     ACCESS_STATUS,
+    "/members",
     "/sessions",
     "/sessions/close",
     "/changes",
@@ -92,6 +93,10 @@ pub(crate) async fn relay(
 ) -> Result<Response, RouteError> {
     let (mut head, body) = request.into_parts();
     let access = head.extensions.remove::<Access>().expect("the gate adds the access");
+    // The gate has applied the other switches of this server.
+    if head.uri.path() == "/changes" {
+        crate::changes::require_enabled(&admin.server)?;
+    }
     let slot = admin.forwards.try_acquire(&access).ok_or_else(|| {
         let text = "the limit of requests to other members is reached; retry later";
         RouteError::new(StatusCode::TOO_MANY_REQUESTS, text)
@@ -150,7 +155,7 @@ async fn send(access: &Access, member: i64, request: Request) -> Result<Response
     };
     thread::Builder::new().name("admin-forward".to_owned()).spawn(open)?;
     let stream = opened.await.map_err(failed)?.map_err(|error| match error {
-        ForwardError::NotMember | ForwardError::Unsupported => {
+        ForwardError::NotMember | ForwardError::Unsupported | ForwardError::Closed => {
             RouteError::new(StatusCode::NOT_FOUND, error)
         }
         ForwardError::Unconfirmed | ForwardError::Io(_) => failed(error),

@@ -6,32 +6,83 @@ use std::sync::Arc;
 use admin_types::members::{List, Member, Role};
 use axum::Extension;
 use axum::extract::State;
-use axum::response::Response;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
 use config::{Membership, Quorum};
+use futures_util::future::join_all;
 use membership::Configuration;
 use proto::{ServerId, Zxid};
 use serde_json::{Value, json};
-use server::control::{Detail, MemberReport, ServerHandle, Survey};
+use server::control::{Detail, Entrance, MemberReport, ServerHandle, Survey};
 
+use super::forward;
 use crate::authorization::access::Access;
 use crate::context::Admin;
+use crate::http::route_error::{RouteError, json_response};
 
+/// The members are asked on their client ports, and for an administrator on their election ports too.
+/// Another member is told only about this one.
 pub(crate) async fn list(
     State(admin): State<Arc<Admin>>,
     Extension(access): Extension<Access>,
 ) -> Response {
     let server = admin.server.clone();
-    admin.member_lists.answer(&access, move || Ok(describe(&server, Detail::Roles))).await
+    if access.entrance() == Entrance::Member {
+        let own = move || Ok(to_json(&server, own_survey(&server, Detail::Roles), Detail::Roles));
+        return admin.commands.answer(&access, own).await;
+    }
+    let ask = |member| forward::report::<List>(&access, member, "/members", None);
+    let (survey, answers) = tokio::join!(
+        admin.member_lists.run_blocking(&access, move || survey(&server, Detail::Roles)),
+        join_all(forward::others(&access).into_iter().map(ask)),
+    );
+    let mut survey = match survey {
+        Ok(survey) => survey,
+        Err(error) => {
+            return RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, error).into_response();
+        }
+    };
+    for Member { id, role, zxid, version, .. } in
+        answers.into_iter().flatten().flat_map(|list| list.members)
+    {
+        if let Some(report) =
+            survey.reports.get_mut(&ServerId(id)).filter(|report| report.zxid.is_none())
+        {
+            *report = MemberReport { role, zxid, version, problem: None, counters: None };
+        }
+    }
+    json_response(&to_json(&admin.server, survey, Detail::Roles))
 }
 
 pub(crate) fn describe(server: &ServerHandle, detail: Detail) -> Value {
+    to_json(server, survey(server, detail), detail)
+}
+
+fn survey(server: &ServerHandle, detail: Detail) -> Survey {
+    if server.config().is_distributed() {
+        server.survey(detail)
+    } else {
+        own_survey(server, detail)
+    }
+}
+
+fn own_survey(server: &ServerHandle, detail: Detail) -> Survey {
+    let me = server.config().ensemble.my_id.unwrap_or(ServerId(0));
+    Survey {
+        list: server.status().members(),
+        leader: None,
+        reports: [(me, server.own_report(detail))].into(),
+    }
+}
+
+fn to_json(
+    server: &ServerHandle,
+    Survey { list, leader, reports }: Survey,
+    detail: Detail,
+) -> Value {
     let config = server.config();
     let me = config.ensemble.my_id.unwrap_or(ServerId(0));
-    let Survey { list, leader, mut reports } = server.survey(detail);
     let is_standalone = !config.is_distributed();
-    if is_standalone {
-        reports.insert(me, server.standalone_report(detail));
-    }
     let line_of = |id| list.members.get(id).filter(|_| !is_standalone);
     let is_majority = matches!(list.quorum, Quorum::Majority { oracle: None });
     let mut ensemble = List {

@@ -21,10 +21,10 @@ use crate::inbound::Inbound;
 use crate::sasl::SaslHandshake;
 use crate::stream::{HandshakeLimit, Reader, Stream, Writer};
 
-/// The timeout of each step. A member that takes longer is reported as missing.
-const STEP_TIMEOUT: Duration = Duration::from_secs(2);
-/// Leaves the receiver time to connect back.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
+/// Enough for one SYN retransmission.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(1500);
+/// Leaves the receiver time to connect back. A member that takes longer is reported as missing.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Java logs an error for each attempt, so one that was cut off is not repeated sooner.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -46,6 +46,11 @@ pub enum ForwardError {
     /// The member does not know these connections.
     #[error("it takes no forwarded requests: Apache ZooKeeper or an older Oxkeeper")]
     Unsupported,
+    /// The member has never answered, and has lately closed a connection.
+    #[error(
+        "it has closed the connection: it was stopping, or is Apache ZooKeeper or an older Oxkeeper"
+    )]
+    Closed,
     /// The member could not have the ticket confirmed.
     #[error("it cannot connect back to this server's election port; its log has the cause")]
     Unconfirmed,
@@ -62,7 +67,7 @@ pub(super) struct Forwards(Mutex<State>);
 struct State {
     /// Each with its receiver.
     tickets: BTreeSet<(ServerId, Ticket)>,
-    /// What the votes of each connected server say about its support.
+    /// Which servers know these connections, by their votes or their answers.
     supports: BTreeMap<ServerId, bool>,
     /// When a member last closed a connection without an answer. Observers exchange no votes.
     closed_at: BTreeMap<ServerId, Instant>,
@@ -81,10 +86,13 @@ impl Forwards {
         }
     }
 
-    fn may_support(&self, member: ServerId) -> bool {
+    fn check_support(&self, member: ServerId) -> Result<(), ForwardError> {
         let state = self.lock();
-        let is_due = state.closed_at.get(&member).is_none_or(|at| at.elapsed() > RETRY_INTERVAL);
-        state.supports.get(&member).copied().unwrap_or(is_due)
+        match (state.supports.get(&member), state.closed_at.get(&member)) {
+            (Some(false), _) => Err(ForwardError::Unsupported),
+            (None, Some(at)) if at.elapsed() < RETRY_INTERVAL => Err(ForwardError::Closed),
+            _ => Ok(()),
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -98,6 +106,7 @@ pub(super) fn open(
     member: ServerId,
     caller: Vec<u8>,
 ) -> Result<MemberStream, ForwardError> {
+    context.forwards.check_support(member)?;
     let mut ticket = Ticket::default();
     getrandom::fill(&mut ticket).map_err(io::Error::from)?;
     context.forwards.lock().tickets.insert((member, ticket));
@@ -141,13 +150,10 @@ fn ask(
     if listed.is_empty() {
         return Err(ForwardError::NotMember);
     }
-    if !context.forwards.may_support(member) {
-        return Err(ForwardError::Unsupported);
-    }
     let is_wanted = || !context.shutdown.is_triggered();
     let options = ConnectOptions { keep_alive: true, tls: settings.tls.as_deref() };
     let (Stream { reading, mut writing }, address) =
-        connect(&listed, options, STEP_TIMEOUT, &is_wanted).map_err(io::Error::other)?;
+        connect(&listed, options, CONNECT_TIMEOUT, &is_wanted).map_err(io::Error::other)?;
     let mut inbound = Inbound::new(reading, super::link::MESSAGE_MAX_BYTES);
     let mut exchange = |caller| {
         writing.write_all(&FORWARDING_TAG)?;
@@ -169,6 +175,7 @@ fn ask(
             context.forwards.lock().closed_at.insert(member, Instant::now());
         }
     })?;
+    context.forwards.lock().supports.insert(member, true);
     Ok(is_yes.then(|| Stream { reading: inbound.into_stream(), writing }))
 }
 

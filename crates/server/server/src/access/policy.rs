@@ -173,13 +173,17 @@ impl Policy {
         }
     }
 
-    /// Refuses a caller whom no client port would serve. The super user passes, because HTTP has no
-    /// SASL.
+    /// Refuses a caller whom no client port would serve. HTTP has no SASL, so the super user passes,
+    /// and the password of an administrator stands for SASL.
     pub(crate) fn authenticate(&self, caller: Principal<'_>) -> Result<(), Denial> {
         if caller.is_super_user() {
             return Ok(());
         }
-        if !self.rules.satisfies_enforcement(caller.ids) {
+        let stands_for_sasl = || {
+            self.rules.enforced_schemes.iter().any(|scheme| scheme == "sasl")
+                && self.rules.access.table().has_admin_password(caller.ids)
+        };
+        if !self.rules.satisfies_enforcement(caller.ids) && !stands_for_sasl() {
             let schemes = self.rules.enforced_schemes.join(" or ");
             return Err(Denial::SchemeRequired { schemes });
         }

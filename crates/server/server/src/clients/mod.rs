@@ -19,7 +19,7 @@ pub(crate) mod tls;
 pub(crate) mod watch_replay;
 
 pub(crate) use connection::four_letter::{FourLetterRequest, Word};
-pub use connection::http::{Entrance, Handover, HandoverSink};
+pub use connection::http::{Entrance, Handover, HandoverSink, Security};
 pub use connection::in_process::HttpCaller;
 pub use connection::info::{ConnInfo, ConnStats, NO_OPERATION};
 pub(crate) use context::Clients;

@@ -45,7 +45,7 @@ pub use crate::access::{
     AccessLog, Attempt, Denial, Grant, Interface, Origin, PASSWORD_POLL, Principal, Source,
     TooManyAttempts, Verdict, super_id,
 };
-pub use crate::clients::{Entrance, Handover, HandoverSink, HttpCaller};
+pub use crate::clients::{Entrance, Handover, HandoverSink, HttpCaller, Security};
 pub use crate::observe::audit::Outcome;
 
 // What all ports of the process share.

@@ -26,6 +26,25 @@ pub enum Entrance {
     Member,
 }
 
+/// What protects a caller's own connection, from the least to the most.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Security {
+    Plain,
+    Tls,
+    /// TLS with a client certificate.
+    MutualTls,
+}
+
+impl Security {
+    pub fn new(uses_tls: bool, has_certificate: bool) -> Self {
+        match (uses_tls, has_certificate) {
+            (false, _) => Security::Plain,
+            (true, false) => Security::Tls,
+            (true, true) => Security::MutualTls,
+        }
+    }
+}
+
 /// A connection for the admin server.
 #[derive(Debug)]
 pub struct Handover {
@@ -76,8 +95,10 @@ impl IoThread<'_> {
             Some(Session::Unknown(_)) | None => None,
         };
         let ids = conn.identities.ids().clone();
+        let has_certificate = tls.as_ref().is_some_and(|tls| tls.peer_certificates().is_some());
+        let security = Security::new(tls.is_some(), has_certificate);
         // Only a login counts here, also on the server's own machine.
-        let caller = HttpCaller { address: conn.address, origin: Origin::Remote, ids };
+        let caller = HttpCaller { address: conn.address, origin: Origin::Remote, ids, security };
         let socket = conn.socket.into();
         let entrance = Entrance::ClientPort;
         self.clients.hand_over(Handover { entrance, caller, socket, tls, received });
@@ -89,6 +110,7 @@ impl IoThread<'_> {
 struct ForwardedCaller {
     address: SocketAddr,
     origin: Origin,
+    security: Security,
     /// Each scheme with its id.
     ids: Vec<(String, String)>,
 }
@@ -96,14 +118,19 @@ struct ForwardedCaller {
 impl HttpCaller {
     pub(crate) fn encode(&self) -> Vec<u8> {
         let ids = self.ids.iter().map(|id| (id.scheme().into(), id.text().into())).collect();
-        let caller = ForwardedCaller { address: self.address, origin: self.origin, ids };
+        let caller = ForwardedCaller {
+            address: self.address,
+            origin: self.origin,
+            security: self.security,
+            ids,
+        };
         serde_json::to_vec(&caller).expect("strings are valid JSON")
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> serde_json::Result<Self> {
-        let ForwardedCaller { address, origin, ids } = serde_json::from_slice(bytes)?;
+        let ForwardedCaller { address, origin, security, ids } = serde_json::from_slice(bytes)?;
         let ids = Arc::from_iter(ids.iter().map(|(scheme, id)| Id::new(scheme, id)));
-        Ok(HttpCaller { address, origin, ids })
+        Ok(HttpCaller { address, origin, security, ids })
     }
 }
 

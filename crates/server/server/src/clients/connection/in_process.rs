@@ -8,6 +8,7 @@ use std::sync::Arc;
 use peer::ConnId;
 use proto::Id;
 
+use super::http::Security;
 use super::identities::Identities;
 use crate::access::Origin;
 use crate::clients::context::Clients;
@@ -21,6 +22,7 @@ pub struct HttpCaller {
     pub address: SocketAddr,
     pub origin: Origin,
     pub ids: Arc<[Id]>,
+    pub security: Security,
 }
 
 impl Clients {

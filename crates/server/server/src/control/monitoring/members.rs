@@ -89,9 +89,9 @@ impl ServerHandle {
         Survey { list, leader, reports }
     }
 
-    /// What a standalone server says about itself.
-    pub fn standalone_report(&self, detail: Detail) -> MemberReport {
-        own_report(self, None, detail)
+    /// What this server says about itself.
+    pub fn own_report(&self, detail: Detail) -> MemberReport {
+        own_report(self, self.member().as_ref(), detail)
     }
 }
 

@@ -1,8 +1,10 @@
 //! Asks all members of the ensemble at once: the named ones, and through one of them the others. A
 //! member that cannot be reached that way, such as one of an earlier release, is asked directly.
 
+mod forwards;
+
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use admin_types::query::{Query, Topic};
 use admin_types::report::Member;
@@ -11,12 +13,18 @@ use command_line::{
     CLEANUP_TIMEOUT, ClientPort, Connection, Failure, Output, Target, parse_servers,
 };
 use futures_util::future::join_all;
-use ops::admin_port::{AdminClient, Url, server_name, through};
+use ops::admin_port::{AdminClient, Url, server_name};
 use ops::reports::load::Answer;
-use ops::reports::source::{NO_ROUTE, Question, Source};
+use ops::reports::source::{Question, Source};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use self::forwards::{Forwards, has_reported};
+
+/// After this time without its forwarded report, a member is asked directly too.
+const HEAD_START: Duration = Duration::from_millis(300);
+/// Named servers that take this long have had their time, and are not awaited a second time.
+const SLOW_ROUND: Duration = Duration::from_secs(3);
 /// For finding the HTTP routes of a server.
 const ADMIN_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -101,13 +109,36 @@ impl Ensemble {
         for address in self.named.clone() {
             contacts.push(self.client_port(&address));
         }
+        let began = Instant::now();
         let mut answers = self.ask_all(contacts, question).await;
-        let unreached = self.ask_through_member(&mut answers, question).await;
+        let has_timed_out =
+            began.elapsed() > SLOW_ROUND && answers.iter().any(|answer| answer.report.is_err());
+        let mut forwards = self.forward(&answers, question).await;
+        let _ = timeout(HEAD_START, forwards.finish()).await;
+        forwards.complete(&mut answers);
+        self.ask_directly(&mut answers, &mut forwards, question).await;
+        if !has_timed_out && answers.iter().any(|answer| answer.report.is_err()) {
+            forwards.finish().await;
+        }
+        forwards.complete(&mut answers);
+        answers.sort_by_key(|answer| (answer.id.is_none(), answer.id, answer.report.is_err()));
+        // One member may have been named twice. Standalone servers all have the id 0.
+        answers.dedup_by(|later, first| later.id == first.id && later.id.is_some_and(|id| id != 0));
+        answers
+    }
+
+    /// Adds an answer for each member that has none, unless `forwards` get all their reports first.
+    async fn ask_directly(
+        &mut self,
+        answers: &mut Vec<Answer>,
+        forwards: &mut Forwards,
+        question: &Question,
+    ) {
         // A named server that is down may be any of the members that seem to be missing.
         let mut unidentified = answers.iter().filter(|answer| answer.id.is_none()).count();
         let mut contacts = Vec::new();
         let mut ids = Vec::new();
-        let mut missing = members(&answers);
+        let mut missing = members(answers);
         missing.retain(|(member, _)| answers.iter().all(|answer| answer.id != Some(member.id)));
         for (member, address) in missing {
             let same = answers.iter_mut().find(|answer| Some(&answer.address) == address.as_ref());
@@ -121,67 +152,44 @@ impl Ensemble {
                 _ => answers.push(port_unknown(member.id, member.host)),
             }
         }
-        for (answer, id) in self.ask_all(contacts, question).await.into_iter().zip(ids) {
+        let direct = tokio::select! {
+            direct = self.ask_all(contacts, question) => direct,
+            () = forwards.reports_of(&ids) => return,
+        };
+        for (answer, id) in direct.into_iter().zip(ids) {
             answers.push(match answer.id {
                 Some(other) if other & 0xff != id & 0xff => port_unknown(id, answer.address),
                 _ => Answer { id: Some(id), ..answer },
             });
         }
-        // The other member's cause is the one to mend; the direct attempt may only lack a login.
-        for answer in answers.iter_mut().filter(|answer| answer.report.is_err()) {
-            if let Some(why) = answer.id.and_then(|id| unreached.get(&id)) {
-                answer.report = Err(why.clone());
-            }
-        }
-        answers.sort_by_key(|answer| (answer.id.is_none(), answer.id, answer.report.is_err()));
-        // One member may have been named twice. Standalone servers all have the id 0.
-        answers.dedup_by(|later, first| later.id == first.id && later.id.is_some_and(|id| id != 0));
-        answers
     }
 
-    /// Adds the reports that are still missing. Returns why members have given none.
-    async fn ask_through_member(
-        &mut self,
-        answers: &mut Vec<Answer>,
-        question: &Question,
-    ) -> BTreeMap<i64, String> {
-        let mut unreached = BTreeMap::new();
-        let has_reported =
-            |id| answers.iter().any(|answer| answer.id == Some(id) && answer.report.is_ok());
+    /// Starts asking for the reports that are still missing.
+    async fn forward(&mut self, answers: &[Answer], question: &Question) -> Forwards {
+        let mut forwards = Forwards::default();
         let mut members = members(answers);
-        members.retain(|(member, _)| !has_reported(member.id));
-        if members.is_empty() {
-            return unreached;
-        }
-        let Some((admin, url)) = self.relay(answers).await else { return unreached };
-        let ask = |(member, address): &(Member, Option<String>)| {
-            let address = address.clone().unwrap_or_else(|| member.host.clone());
-            Source::AdminPort(admin.clone(), through(&url, member.id)).ask(address, question)
-        };
-        for ((member, _), answer) in members.iter().zip(join_all(members.iter().map(ask)).await) {
-            match answer.report {
-                Ok(_) => {
-                    answers.retain(|other| other.report.is_ok() || other.address != answer.address);
-                    answers.push(answer);
-                }
-                Err(why) if why == NO_ROUTE => {}
-                Err(why) => drop(unreached.insert(member.id, why)),
+        members.retain(|(member, _)| !has_reported(answers, member.id));
+        if !members.is_empty()
+            && let Some(relay) = self.relay(answers).await
+        {
+            for (member, address) in members {
+                forwards.ask(&relay, member, address, question);
             }
         }
-        unreached
+        forwards
     }
 
     /// The routes of the first server that has reported.
     pub async fn relay(&mut self, answers: &[Answer]) -> Option<(AdminClient, Url)> {
-        let has_reported = |address: &str| {
+        let is_up = |address: &str| {
             answers.iter().any(|answer| answer.address == address && answer.report.is_ok())
         };
         if let Some(admin) = &self.admin {
-            let url = admin.urls().iter().find(|url| has_reported(&server_name(url)))?;
+            let url = admin.urls().iter().find(|url| is_up(&server_name(url)))?;
             return Some((admin.clone(), url.clone()));
         }
-        if self.relay.as_ref().is_none_or(|relay| !has_reported(&relay.address)) {
-            let address = self.named.iter().find(|address| has_reported(address))?.clone();
+        if self.relay.as_ref().is_none_or(|relay| !is_up(&relay.address)) {
+            let address = self.named.iter().find(|address| is_up(address))?.clone();
             self.relay = Some(Relay { routes: self.routes_of(&address).await, address });
         }
         self.relay.as_ref()?.routes.clone()
