@@ -248,6 +248,7 @@ fn command(setup: Setup, settings: &[&str], folder: &TempDir) -> Command {
         "oxkeeper.console.hosts=test",
         "oxkeeper.clickhouse=true",
         "extendedTypesEnabled=true",
+        "pathStats.enabled=true",
         "maxClientCnxns=0",
         "maxSessionTimeout=600000",
         "preAllocSize=64",
