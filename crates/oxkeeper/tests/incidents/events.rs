@@ -110,3 +110,15 @@ fn events_survive_a_crash() {
     assert_eq!(text.matches("start: Started").count(), 2, "{text}");
     assert_eq!(text.matches("granted r on /app").count(), 1, "{text}");
 }
+
+#[test]
+fn only_a_clean_stop_is_an_event() {
+    let mut cluster = Cluster::start_with(false, SETTINGS);
+    for (signal, count) in [(Signal::KILL, 0), (Signal::TERM, 1)] {
+        cluster.stop(1, signal);
+        cluster.launch(1, 3);
+        cluster.settle(1);
+        let text = cluster.administer(1, "events");
+        assert_eq!(text.matches("role: Stopped on request").count(), count, "{text}");
+    }
+}

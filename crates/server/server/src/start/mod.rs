@@ -223,6 +223,7 @@ impl Server {
         audit::stopping(&self.shared.config);
         stop_io(&self.shared, &self.clients, self.io);
         self.pipeline.stop();
+        self.shared.events.record(EventType::Role, Level::Info, "Stopped on request");
         self.event_file.close();
     }
 }
