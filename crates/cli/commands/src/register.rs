@@ -131,7 +131,7 @@ impl Args {
                 // The sender outlives this future, so these waits cannot fail.
                 drop(is_healthy.wait_for(|is_healthy| *is_healthy).await);
                 tokio::select! {
-                    Err(failure) = self.stay_registered(registry, output) => return Err(failure),
+                    Err(failure) = self.stay_registered(connection, registry, output) => return Err(failure),
                     _ = is_healthy.wait_for(|is_healthy| !is_healthy) => {}
                 }
             }
@@ -145,6 +145,7 @@ impl Args {
     /// Dropping the future unregisters the instance.
     async fn stay_registered(
         &self,
+        connection: &Connection,
         registry: &Registry,
         output: Output,
     ) -> Result<Infallible, Failure> {
@@ -153,15 +154,16 @@ impl Args {
             // A new id, so that the cleanup of one attempt cannot delete the node of the next.
             let instance = Instance::new(&self.name, &self.address.0, self.address.1);
             let endpoint = instance.endpoint().unwrap_or_default();
-            let error = match registry.register(&instance).await {
-                Ok(registration) => {
-                    output.note(&format!("registered {endpoint} as {}", registration.path()));
-                    backoff = Retry::default();
-                    registration.failed().await
-                }
-                Err(error) => error,
-            };
-            let mut failure = Failure::from(error);
+            let Err(mut failure): Result<Infallible, Failure> =
+                match registry.register(&instance).await {
+                    Ok(registration) => {
+                        output.note(&format!("registered {endpoint} as {}", registration.path()));
+                        backoff = Retry::default();
+                        let failed = async { Err(registration.failed().await.into()) };
+                        connection.while_readable(registration.path(), failed).await
+                    }
+                    Err(error) => Err(error.into()),
+                };
             failure.message.insert_str(0, "not registered: ");
             backoff.after_refusal(failure, output).await?;
         }

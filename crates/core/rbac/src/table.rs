@@ -203,8 +203,8 @@ impl Table {
         found.map_or(ReadAccess::NoGrant, |(top, _)| ReadAccess::GrantedAt(top))
     }
 
-    /// Whether those users may have lost READ somewhere since the `earlier` table.
-    pub fn ends_reads_of(&self, earlier: &Table, ids: &[Id]) -> bool {
+    /// Whether those users may have lost READ at or below `subtree` since the `earlier` table.
+    pub fn ends_reads_of(&self, earlier: &Table, subtree: &str, ids: &[Id]) -> bool {
         let was_enabled = earlier.mode() == Mode::Enabled;
         if self.mode() != Mode::Enabled {
             // Digest entries no longer match by name, or the login of a user has ended.
@@ -214,7 +214,8 @@ impl Table {
         }
         let is_refused =
             |table: &Table, top: &str| table.read_access(top, ids) == ReadAccess::NoGrant;
-        let mut tops = self.grants.keys().chain(earlier.grants.keys());
+        let granted = self.grants.keys().chain(earlier.grants.keys()).map(|top| &**top);
+        let mut tops = granted.filter(|top| path::is_within(top, subtree)).chain([subtree]);
         tops.any(|top| is_refused(self, top) && !(was_enabled && is_refused(earlier, top)))
     }
 

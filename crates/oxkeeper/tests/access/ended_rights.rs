@@ -6,16 +6,22 @@ use std::process::{Child, Command, Stdio};
 use proto::OpCode;
 use testkit::client::request;
 
-use super::command::{as_super, oxkeeper};
+use super::command::{as_super, oxkeeper, try_as_super};
 use super::site::{Login, Place, Setup, Site};
 
 const REVOKE: &str = "user revoke alice --role vault";
+const SERVICE: &str = "echo running; exec sleep 600";
 
-/// Starts a command as alice, and waits for its first line.
-fn start(arguments: &[&str]) -> Child {
+/// Starts a command as alice.
+fn spawn(arguments: &[&str]) -> Child {
     let mut command = Command::new(testkit::program!());
     command.args(["--servers", "127.0.0.1:2181", "--auth", "digest:alice:pw"]).args(arguments);
-    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
+}
+
+/// As [`spawn`], and waits for the first line.
+fn start(arguments: &[&str]) -> Child {
+    let mut child = spawn(arguments);
     BufReader::new(child.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap();
     child
 }
@@ -34,12 +40,26 @@ fn commands_name_the_cause() {
         [("user password alice --password-stdin < new", "password"), (REVOKE, "role")]
     {
         let Some(site) = Site::start(Setup::Roles, &[]) else { return };
-        as_super(&["create /vault value"]);
+        as_super(&["create /vault value", "create -p /vault/conf/file value"]);
         let watch = start(&["watch", "/vault"]);
-        let lock = start(&["lock", "/vault/job", "--", "sh", "-c", "echo held; exec sleep 600"]);
+        let lock = start(&["lock", "/vault/job", "--", "sh", "-c", SERVICE]);
+        let leader = start(&["elect", "--id", "a", "/vault/e", "--", "sh", "-c", SERVICE]);
+        let observer = start(&["elect", "--observe", "/vault/e"]);
+        let base = "--base-path=/vault/services";
+        let register =
+            start(&["register", base, "--address=a:1", "web", "--", "sh", "-c", SERVICE]);
+        site.wait_until("the registration", || {
+            try_as_super(&format!("discover {base} web")).is_ok_and(|found| found.contains("a:1"))
+        });
+        let discover = start(&["discover", base, "--watch", "web"]);
+        let folder = tempfile::tempdir().unwrap();
+        let pull =
+            spawn(&["config", "pull", "--watch", "/vault/conf", folder.path().to_str().unwrap()]);
+        site.wait_until("the first pull", || folder.path().join("file").exists());
         as_super(&[change]);
-        assert_exits_with(&site, watch, cause);
-        assert_exits_with(&site, lock, cause);
+        for command in [watch, lock, leader, observer, register, discover, pull] {
+            assert_exits_with(&site, command, cause);
+        }
     }
 }
 
@@ -105,4 +125,33 @@ fn a_client_is_disconnected_when_many_events_are_withheld_at_once() {
 fn an_administrator_who_ends_its_own_password_gets_the_answer() {
     let Some(_site) = Site::start(Setup::Roles, &[]) else { return };
     oxkeeper("--auth digest:ops:pw user password ops --password-stdin < new").unwrap();
+}
+
+#[test]
+fn a_restored_watch_on_a_deleted_node_fires_without_a_role() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    as_super(&[REVOKE]);
+    let lists = [vec!["/vault/a".to_owned()], Vec::new(), vec!["/vault/b".to_owned()]];
+    let mut alice = site.client(Login::Ordinary, Place::Remote);
+    alice.call(OpCode::SetWatches, &request::set_watches(0, &lists)).unwrap();
+    assert_eq!(alice.events().len(), 2);
+}
+
+#[test]
+fn a_feed_warns_of_a_lost_right_only_within_its_subtree() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    let [above, beside] = ["/", "/other"].map(|path| {
+        let request = format!(
+            "GET /changes?follow=true&progress=true&path={path} HTTP/1.1\r\n\
+             Authorization: digest alice:pw\r\n\r\n"
+        );
+        let lines = BufReader::new(site.send(Place::Remote, &request)).lines().map(Result::unwrap);
+        let mut lines = lines.filter(|line| line.contains("\"type\""));
+        assert!(!lines.next().unwrap().contains("warning"));
+        lines
+    });
+    as_super(&[REVOKE, "create /other"]);
+    assert!(above.take(10).any(|line| line.contains("rights have changed")));
+    let progress = beside.skip_while(|line| !line.contains("/other")).nth(1).unwrap();
+    assert!(!progress.contains("warning"), "{progress}");
 }

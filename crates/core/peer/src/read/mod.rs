@@ -182,10 +182,13 @@ fn set_watches(
     }
     let mut events = Vec::new();
     watches.set_watches(tree, request, client.conn.watcher(), &mut events);
-    for event in
-        events.iter().filter(|event| client.rules.may_read(&event.path, &event.acl, client.ids))
-    {
-        Frame::event(out, event.zxid, event.kind, &event.path);
+    for event in &events {
+        // Any client can tell that a node is missing, whatever its roles are.
+        if event.kind == EventKind::NodeDeleted
+            || client.rules.may_read(&event.path, &event.acl, client.ids)
+        {
+            Frame::event(out, event.zxid, event.kind, &event.path);
+        }
     }
     if client.rules.access.is_enabled() {
         fire_refused_watches(tree, watches, client, request, out);

@@ -1,6 +1,7 @@
 //! Produces one change feed, on its own thread.
 
 use std::io::Write;
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -11,8 +12,8 @@ use history::{
 };
 use peer::changes::Change;
 use proto::Zxid;
-use rbac::Capability;
-use server::control::ServerHandle;
+use rbac::{Capability, Table};
+use server::control::{ServerHandle, super_id};
 
 use super::encode::Encoder;
 use super::filter::{Consumer, Filter};
@@ -44,6 +45,9 @@ struct Feed<'a> {
     /// The node's initial version, which is sent before the first change.
     initial: Option<Initial>,
     has_begun: bool,
+    /// The users and roles that [`Feed::follow_rights`] has last seen.
+    table: Arc<Table>,
+    has_lost_reads: bool,
     /// The position of the last progress line, and what identifies it.
     reported: Option<(Zxid, Stamp)>,
     rate: Option<Rate>,
@@ -110,6 +114,8 @@ pub(super) fn run(
         end,
         initial,
         has_begun: false,
+        table: server.rules().access.table(),
+        has_lost_reads: false,
         reported: None,
         rate: options.rate.map(|max| Rate::new(max, start.start())),
         encoder: Encoder::new(options),
@@ -186,7 +192,8 @@ impl Feed<'_> {
                 reader = self.skip()?;
             }
             let is_done = reader.position() >= self.end.zxid();
-            if is_done || reported.elapsed() >= PROGRESS_INTERVAL {
+            let is_reduced = self.follow_rights();
+            if is_done || is_reduced || reported.elapsed() >= PROGRESS_INTERVAL {
                 self.progress(self.sent_upto(reader.position()))?;
                 self.out.flush()?;
                 reported = Instant::now();
@@ -219,6 +226,19 @@ impl Feed<'_> {
         } else {
             Ok(())
         }
+    }
+
+    /// Returns whether the caller may have lost READ in the subtree since the last call. That depends
+    /// on no hidden change, so any caller may be told.
+    fn follow_rights(&mut self) -> bool {
+        let Consumer { server, ids, options, .. } = self.consumer;
+        let earlier = std::mem::replace(&mut self.table, server.rules().access.table());
+        let is_reduced = !Arc::ptr_eq(&earlier, &self.table)
+            && options.is_recursive
+            && !ids.contains(&super_id())
+            && self.table.ends_reads_of(&earlier, &options.path, ids);
+        self.has_lost_reads |= is_reduced;
+        is_reduced
     }
 
     /// Pauses, during which the core need not record, and goes on from the present.
@@ -270,7 +290,10 @@ impl Feed<'_> {
         let is_told =
             self.filter.has_hidden() && self.access.authorize(Capability::Observe).is_ok();
         let text = "this caller may not read part of the subtree, so some changes are hidden";
-        let warning = self.consumer.warning(zxid).or(is_told.then_some(text));
+        let lost = self.has_lost_reads.then_some(
+            "this caller's rights have changed, so part of the subtree may be hidden since then",
+        );
+        let warning = self.consumer.warning(zxid).or(is_told.then_some(text)).or(lost);
         Ok(self.encoder.progress(position, stamp, warning, self.out)?)
     }
 

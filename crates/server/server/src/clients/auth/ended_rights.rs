@@ -41,7 +41,10 @@ impl<'a> LostReads<'a> {
         }
         let users =
             [&self.earlier, self.table].map(|table| table.users(ids).map(str::to_owned).collect());
-        *self.results.entry(users).or_insert_with(|| self.table.ends_reads_of(&self.earlier, ids))
+        *self
+            .results
+            .entry(users)
+            .or_insert_with(|| self.table.ends_reads_of(&self.earlier, "/", ids))
     }
 }
 
