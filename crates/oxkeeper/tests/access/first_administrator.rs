@@ -30,6 +30,12 @@ fn one_command_admits_one_login_and_changes_nothing_else() {
             from_afar(&format!("--auth digest:{login} user list")),
             "only an administrator",
         );
+        for command in ["events", "top", "access status"] {
+            assert_fails(
+                from_afar(&format!("--auth digest:{login} {command}")),
+                "password may be wrong",
+            );
+        }
     }
     site.expect_line(&["Admin access refused", "digest:ops", "the password is wrong"]);
     let mut application = site.client(Login::Anonymous, Place::Remote);
@@ -48,4 +54,25 @@ fn super_user_only_keeps_its_meaning() {
     try_as_super("role grant oxkeeper.admin --capability all").unwrap();
     try_as_super("user add ops --role oxkeeper.admin --password-stdin < pw").unwrap();
     assert_fails(from_afar("--auth digest:ops:pw user list"), "only an administrator");
+}
+
+#[test]
+fn with_skip_acl_the_role_counts_only_while_enabled() {
+    let Some(_site) = Site::start(Setup::OpenRoot, &["skipACL=yes"]) else { return };
+    assert_fails(oxkeeper(INIT), "skipACL");
+    oxkeeper("role grant oxkeeper.admin --capability all").unwrap();
+    oxkeeper("user add ops --role oxkeeper.admin --password-stdin < pw").unwrap();
+    assert_fails(from_afar("--auth digest:ops:pw user list"), "only an administrator");
+    oxkeeper("access enable --yes").unwrap();
+    from_afar("--auth digest:ops:pw user list").unwrap();
+}
+
+#[test]
+fn it_says_that_sessions_need_sasl() {
+    let Some(site) = Site::start(Setup::RequiredSasl, &[]) else { return };
+    let line = format!(
+        "access init ops --json --data-dir {} --password-stdin < pw",
+        site.data_dir().display()
+    );
+    assert!(oxkeeper(&line).unwrap().contains("needs_sasl"));
 }

@@ -494,3 +494,16 @@ fn events_and_audit_lines_say_who_has_granted_what() {
         assert!(events.lines().any(is_it), "{details}\n{events}");
     }
 }
+
+#[test]
+fn a_user_whom_the_root_names_has_the_right_password_after_disable() {
+    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    site.close_root();
+    as_super(&["user add guest --expires 1h --password-stdin < pw"]);
+    assert_fails(try_as_super("access disable"), "passwords expire: guest");
+    as_super(&["access disable --yes"]);
+    let answer = site.ask("GET /backup/status", Login::Named, Place::Remote);
+    assert!(answer.text().contains("the ACL of / names you"), "{}", answer.text());
+    assert_fails(oxkeeper("--auth digest:ops:other user list"), "only an administrator");
+    site.expect_line(&["digest:ops", "the password is wrong"]);
+}

@@ -126,7 +126,7 @@ async fn status(target: &Target, stored: &Stored, output: Output) -> Outcome {
     ];
     let users = stored.document.users.iter().filter(|(_, user)| user.roles.contains(ADMIN_ROLE));
     let names = Vec::from_iter(users.map(|(name, _)| name));
-    if !names.is_empty() && stored.status.accepts_admin_role {
+    if !names.is_empty() && stored.status.accepts_admin_role && !stored.status.skips_acls {
         lines.push(format!("Administrators in any mode: {}", or_none(&names)));
     }
     let refusals = match stored.document.mode {

@@ -21,6 +21,12 @@ pub(super) async fn run(
         Some(data_dir) => with_proof(target, name, password_stdin, data_dir, output).await?,
         None => as_administrator(target, name, password_stdin, output).await?,
     };
+    if user["needs_sasl"] == true {
+        output.note(
+            "this server requires SASL. The password is enough for its HTTP routes; commands that \
+             open a session, such as user list and get, need a SASL login too",
+        );
+    }
     let line = format!("Created administrator {name}. Log in with --auth digest:{name}:PASSWORD");
     print(&[line], &user, output).map(|()| 0)
 }

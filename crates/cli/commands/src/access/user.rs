@@ -200,7 +200,7 @@ impl Args {
         // Granting and revoking this role, and the logins of its users, take effect at once.
         let mut roles =
             user.roles.iter().chain(self.action.items().into_iter().flat_map(|items| &items.role));
-        if !roles.any(|role| role == rbac::ADMIN_ROLE) {
+        if !stored.status.accepts_admin_role || !roles.any(|role| role == rbac::ADMIN_ROLE) {
             note_if_unenforced(&stored, output);
         }
         show(&user, output)

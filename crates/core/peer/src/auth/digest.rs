@@ -12,7 +12,7 @@ use sha3::{Sha3_224, Sha3_256, Sha3_384, Sha3_512};
 pub(super) const STORED_PASSWORD: &str = "stored-password";
 
 /// The digest id that names a stored user, whatever its password is.
-pub(super) fn stored_user_id(user: &str) -> String {
+pub fn stored_user_id(user: &str) -> String {
     format!("{user}:{STORED_PASSWORD}")
 }
 

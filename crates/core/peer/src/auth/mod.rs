@@ -18,7 +18,7 @@ use std::net::IpAddr;
 use proto::{Acl, AclList, ErrorCode, Id};
 
 pub use access_control::{AccessControl, Refusal, Refusals, UnusableNode};
-pub use digest::digest_id;
+pub use digest::{digest_id, stored_user_id};
 pub use grant_cache::GrantCache;
 pub use identities::identities;
 pub use permissions::{is_everybody, is_outdated_login};
@@ -191,7 +191,7 @@ impl Rules {
             && permissions::verified_users(ids).any(|verified| verified == user)
             && self.access.read().is_in_force(user)
         {
-            return Id::new("digest", &digest::stored_user_id(user));
+            return Id::new("digest", &stored_user_id(user));
         }
         id.clone()
     }

@@ -41,7 +41,7 @@ impl Plan {
             return notice(format!("protecting {paths} from clients without a role there"));
         }
         match change {
-            Change::RemoveUser { name } => notice(format!("removing user {name}")),
+            Change::RemoveUser { name } => notice(removing(name)),
             Change::RemoveRole { name } => {
                 let users = old.users.values().filter(|user| user.roles.contains(name)).count();
                 notice(format!("removing role {name}; users who lose it: {users}"))
@@ -75,11 +75,26 @@ fn enabling(document: &Document, status: &Status) -> String {
     )
 }
 
+fn removing(user: &str) -> String {
+    format!(
+        "removing user {user}. Until it is added again, ACL entries digest:{user}:stored-password, \
+         which the scheme auth makes, match nobody, even with access control disabled"
+    )
+}
+
 fn disabling(document: &Document) -> String {
+    let expiring = document.users.iter().filter(|(_, user)| {
+        user.passwords.last().is_some_and(|password| password.expires_ms.is_some())
+    });
+    let warning = list(expiring.map(|(name, _)| name.as_str()))
+        .map(|names| format!(". These users lose such nodes when their passwords expire: {names}"))
+        .unwrap_or_default();
     format!(
         "disabling access control, which OPENS {} to every client that its ACLs \
-         admit. Digest ACLs will match only the password that they were made with, and the ACL of / \
-         will decide again who can download and replace all data",
+         admit. The ACL of / will decide again who can download and replace all data. A digest ACL \
+         with a hash will match only the password that it was made with. One that the scheme auth \
+         has made for a user (digest:NAME:stored-password) still needs that user's present \
+         password, and matches nobody on Java or Oxkeeper 0.2.0{warning}",
         list(document.granted_paths()).unwrap_or_else(|| "no path".to_owned())
     )
 }

@@ -19,6 +19,11 @@ pub struct Status {
     /// The password of a user with [`rbac::ADMIN_ROLE`] makes a caller an administrator there.
     #[serde(default)]
     pub accepts_admin_role: bool,
+    #[serde(default)]
+    pub skips_acls: bool,
+    /// A password alone gets no session there.
+    #[serde(default)]
+    pub requires_sasl: bool,
     /// Whoever reaches the quorum ports can join as a server.
     pub is_quorum_open: bool,
     pub refusals: Vec<Refusal>,
@@ -31,9 +36,13 @@ impl Status {
         if self.accepts_admin_role {
             return Ok(());
         }
+        let cause = if self.skips_acls {
+            "It sets skipACL, under which stored users count only while access control is enabled"
+        } else {
+            "It sets oxkeeper.admin.superUserOnly, has digest logins disabled, or is an older Oxkeeper"
+        };
         let text = format!(
-            "nothing was changed: {name} would not accept this administrator. It sets \
-             oxkeeper.admin.superUserOnly, has digest logins disabled, or is an older Oxkeeper; \
+            "nothing was changed: {name} would not accept this administrator. {cause}; \
              change that, or use the super user"
         );
         Err(Failure::new(text).with_kind(FailureKind::Unsupported))

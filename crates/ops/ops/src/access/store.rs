@@ -119,10 +119,11 @@ pub(crate) fn explain(error: Error) -> Failure {
     let (message, kind) = match error.code() {
         ErrorCode::InvalidAcl => return lock_out(),
         ErrorCode::NoAuth => (
-            "only an administrator may see or change users and roles; pass --auth for the super user \
-             or for a user with all capabilities. Without either, run it on the server's machine as \
-             root or as the server's user; there, oxkeeper access init NAME creates an administrator \
-             for other machines. The server's log has the exact reason"
+            "only an administrator may see or change users and roles, and the password may be wrong \
+             or missing; pass --auth for the super user or for a user with all capabilities. Without \
+             either, run it on the server's machine as root or as the server's user; there, oxkeeper \
+             access init NAME creates an administrator for other machines. \
+             The server's log has the exact reason"
                 .to_owned(),
             FailureKind::NoPermission,
         ),

@@ -17,6 +17,9 @@ pub struct UserView {
     pub sasl: Vec<String>,
     pub certificates: Vec<String>,
     pub addresses: Vec<String>,
+    /// The server requires SASL of every session, and the user has no such login.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub needs_sasl: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -89,7 +92,16 @@ impl Stored {
         }
         let name = name.to_owned();
         let roles = user.roles.iter().cloned().collect();
-        Ok(UserView { name, roles, passwords: passwords.collect(), sasl, certificates, addresses })
+        let needs_sasl = self.status.requires_sasl && sasl.is_empty();
+        Ok(UserView {
+            name,
+            roles,
+            passwords: passwords.collect(),
+            sasl,
+            certificates,
+            addresses,
+            needs_sasl,
+        })
     }
 
     pub fn role(&self, name: &str) -> Result<RoleView, Failure> {

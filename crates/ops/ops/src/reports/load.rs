@@ -18,8 +18,9 @@ const CONNECT_POLL: Duration = Duration::from_millis(100);
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     #[error(
-        "only an administrator may do this; pass --auth for the super user, or for a user whose \
-         role has the capability. The server's log has the exact reason"
+        "only an administrator may do this, and the password may be wrong or missing; pass --auth \
+         for the super user, or for a user whose role has the capability. The server's log has \
+         the exact reason"
     )]
     NotAdministrator,
     #[error("it has no accounting: Apache ZooKeeper or an older Oxkeeper")]

@@ -8,8 +8,8 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use config::Config;
-use peer::auth::Rules;
-use proto::AclList;
+use peer::auth::{Rules, stored_user_id};
+use proto::{AclList, Id};
 use tls::{ClientAuth, Family};
 use tracing::warn;
 
@@ -98,7 +98,7 @@ impl Policy {
     ) -> Result<Grant, Denial> {
         let has_wrong_password = || {
             let digest = caller.ids.iter().rfind(|id| id.scheme() == "digest");
-            digest.and_then(|id| self.is_right_password(id.text(), root)) == Some(false)
+            digest.and_then(|id| self.is_right_password(id.text(), caller.ids, root)) == Some(false)
                 || self.rules.has_outdated_login(caller.ids)
         };
         let grant = match self.administrator(caller, capability, interface, root) {
@@ -139,7 +139,7 @@ impl Policy {
         if self.is_super_user_only {
             return Err(Denial::SuperUserOnly);
         }
-        if has_role {
+        if has_role && self.trusts_users() {
             return Ok(Grant::Role);
         }
         let root = self.root_acl(root.ok_or(Denial::Loading)?);
@@ -181,6 +181,7 @@ impl Policy {
         }
         let stands_for_sasl = || {
             self.rules.enforced_schemes.iter().any(|scheme| scheme == "sasl")
+                && self.trusts_users()
                 && self.rules.access.table().has_admin_password(caller.ids)
         };
         if !self.rules.satisfies_enforcement(caller.ids) && !stands_for_sasl() {
@@ -191,6 +192,12 @@ impl Policy {
             return Err(Denial::CertificateRequired);
         }
         Ok(())
+    }
+
+    /// Whether stored users can be administrators. Until access control is enabled Java may lead,
+    /// and with `skipACL` it lets any client rewrite them.
+    fn trusts_users(&self) -> bool {
+        self.rules.access.is_enabled() || !self.skips_acls
     }
 
     fn requires_authentication(&self) -> bool {
@@ -207,18 +214,28 @@ impl Policy {
     }
 
     /// Whether a `digest` id has the right password. `None` if its user is neither the super user
-    /// nor has ADMIN on `/`: any password is an identity then.
-    pub(crate) fn is_right_password(&self, digest: &str, root: Option<&AclList>) -> Option<bool> {
+    /// nor has ADMIN on `/`: any password is an identity then. `ids` tell whether it is the present
+    /// password of a stored user, whom that ACL names without a hash.
+    pub(crate) fn is_right_password(
+        &self,
+        digest: &str,
+        ids: &[Id],
+        root: Option<&AclList>,
+    ) -> Option<bool> {
         let root = root.map(|root| self.root_acl(root));
         let super_digest = self.rules.digest.as_ref().and_then(|rule| rule.super_digest.as_deref());
         let in_root = root.iter().flat_map(|root| root.digests());
+        let table = self.rules.access.table();
+        let name = digest.split(':').next();
+        let is_verified = ids.iter().any(|id| table.password_user(id) == name);
+        let stored = name.filter(|_| is_verified).map(stored_user_id);
         let mut is_protected = false;
         let mut is_right = false;
         for (known, is_administrator) in
             super_digest.map(|digest| (digest, true)).into_iter().chain(in_root)
         {
-            is_protected |= is_administrator && known.split(':').next() == digest.split(':').next();
-            is_right |= known == digest;
+            is_protected |= is_administrator && known.split(':').next() == name;
+            is_right |= known == digest || Some(known) == stored.as_deref();
         }
         is_protected.then_some(is_right)
     }
@@ -257,7 +274,6 @@ fn warn_of_switches(config: &Config) {
 mod tests {
     use peer::auth::Digest;
     use proto::Acl;
-    use proto::Id;
 
     use super::Origin::{Local, Proxy, Remote, ServerAccount};
     use super::*;
@@ -415,7 +431,7 @@ mod tests {
     fn a_password_is_wrong_only_for_a_known_user() {
         let root = acl(&["31 digest eve:old", "1 digest eve:new", "1 digest ev:reads"]);
         let ids = ["super:right", "super:wrong", "eve:old", "eve:new", "eve:wrong", "ev:any"];
-        let verdicts = ids.map(|id| policy().is_right_password(id, Some(&root)));
+        let verdicts = ids.map(|id| policy().is_right_password(id, &[], Some(&root)));
         assert_eq!(verdicts, [Some(true), Some(false), Some(true), Some(true), Some(false), None]);
     }
 }

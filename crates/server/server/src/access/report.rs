@@ -28,6 +28,7 @@ pub(crate) fn status(rules: &Rules, config: &Config) -> Value {
     let ensemble = &config.ensemble;
     let authenticates =
         (ensemble.tls.enabled && !ensemble.tls.port_unification) || ensemble.sasl.server_required;
+    let is_enforced = |wanted| rules.enforced_schemes.iter().any(|scheme| scheme == wanted);
     let refusals = rules.access.refusals();
     let rows = refusals.counts.iter().map(|(refusal, count)| {
         json!({
@@ -44,7 +45,9 @@ pub(crate) fn status(rules: &Rules, config: &Config) -> Value {
         "is_quorum_open": config.is_distributed() && !authenticates,
         "has_super_user": rules.has_super_user,
         "accepts_admin_role": rules.digest.is_some()
-            && (rules.access.is_enabled() || !config.admin.super_user_only),
+            && (rules.access.is_enabled() || !(config.admin.super_user_only || rules.skip_acl)),
+        "skips_acls": rules.skip_acl,
+        "requires_sasl": is_enforced("sasl") && !is_enforced("digest") && !is_enforced("ip"),
         "refusals": Vec::from_iter(rows),
         "unlisted_refusals": refusals.unlisted,
     })

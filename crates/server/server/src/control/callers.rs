@@ -34,7 +34,11 @@ impl ServerHandle {
         let now_us = self.clock().monotonic_us();
         let ready_us = match is_right {
             Some(is_right) => passwords.attempt_of_user(caller, digest, is_right, now_us)?,
-            None => match self.shared.policy.is_right_password(digest, self.root_acl().as_ref()) {
+            None => match self.shared.policy.is_right_password(
+                digest,
+                caller.ids,
+                self.root_acl().as_ref(),
+            ) {
                 Some(is_right) => passwords.attempt(caller, digest, is_right, now_us)?,
                 None => now_us,
             },

@@ -91,22 +91,17 @@ impl RequestHandler<'_> {
         let is_in_force = verdict != Verdict::NoUser
             && login.is_some_and(|login| table.is_in_force(login.user()));
         let is_right = is_in_force.then_some(verdict != Verdict::Wrong);
-        if let Some(taken) = self.throttle_password(conn, &digest, is_right, tree) {
+        if let Verdict::Right(id) = &verdict {
+            ids.push(id.clone());
+        }
+        if let Some(taken) = self.throttle_password(conn, &digest, ids, is_right, tree) {
             return Some(taken);
         }
-        match verdict {
-            Verdict::Right(id) => ids.push(id),
-            Verdict::Wrong => {
-                rules.record_refusal(
-                    &[&conn.identities.ids()[..], &ids[..]].concat(),
-                    "login",
-                    None,
-                );
-                if is_enforced {
-                    *outcome = Outcome::Failed;
-                }
+        if verdict == Verdict::Wrong {
+            rules.record_refusal(&[&conn.identities.ids()[..], &ids[..]].concat(), "login", None);
+            if is_enforced {
+                *outcome = Outcome::Failed;
             }
-            Verdict::NoUser | Verdict::Pending => {}
         }
         None
     }
@@ -116,6 +111,7 @@ impl RequestHandler<'_> {
         &mut self,
         conn: &mut Conn,
         digest: &Id,
+        login_ids: &[Id],
         is_right: Option<bool>,
         tree: Option<&DataTree>,
     ) -> Option<Taken> {
@@ -135,7 +131,7 @@ impl RequestHandler<'_> {
                     None => {
                         // A stranger must not slow down a user by naming it in an open root's ACL.
                         let root = Some(root).filter(|root| !shared.policy.is_root_open(root));
-                        let is_right = shared.policy.is_right_password(digest, root)?;
+                        let is_right = shared.policy.is_right_password(digest, login_ids, root)?;
                         shared.passwords.attempt(caller, digest, is_right, now_us)
                     }
                 };
