@@ -35,13 +35,34 @@ impl Config {
         bytes: &[u8],
         properties: &SystemProperties,
     ) -> Result<Self, Error> {
+        let (loaded, written) = Self::unchecked(path, bytes, properties)?;
+        protection::check(&written, loaded)
+    }
+
+    /// As [`Config::from_file`], but returns the mistakes in security settings that Java starts
+    /// with, instead of failing for them.
+    pub fn with_mistakes(
+        path: &Path,
+        properties: &SystemProperties,
+    ) -> Result<(Self, Vec<Error>), Error> {
+        let bytes = fs::read(path).map_err(|source| unreadable(path, source))?;
+        let (loaded, written) = Self::unchecked(path, &bytes, properties)?;
+        Ok((loaded?, protection::mistakes(&written)))
+    }
+
+    /// The outer error is one of syntax, after which no line can be checked.
+    fn unchecked(
+        path: &Path,
+        bytes: &[u8],
+        properties: &SystemProperties,
+    ) -> Result<(Result<Self, Error>, Written), Error> {
         let mut notes = Vec::new();
         let file = parse(path, bytes, &mut notes)?;
+        let file_text = text::decode_keeping_endings(bytes);
         let loaded = Self::from_lines(path, &file, properties.clone(), notes);
-        let written = Written::new(Some((path, &file)), properties, loaded.as_ref().ok());
-        let mut config = protection::check(&written, loaded)?;
-        config.file_text = text::decode_keeping_endings(bytes);
-        Ok(config)
+        let written =
+            Written::new(Some((path, &file_text, &file)), properties, loaded.as_ref().ok());
+        Ok((loaded.map(|config| Self { file_text, ..config }), written))
     }
 
     fn from_lines(

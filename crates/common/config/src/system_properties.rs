@@ -30,6 +30,8 @@ pub struct SystemProperties {
     properties: BTreeMap<String, Property>,
     /// Properties of the Java platform: not settings, but files may refer to them.
     jvm: BTreeMap<String, Property>,
+    /// The names of the flags without `=`.
+    bare: Vec<String>,
     ignored: Vec<Note>,
     /// What follows each `-javaagent:`.
     agents: Vec<String>,
@@ -142,6 +144,21 @@ impl SystemProperties {
         self.jvm.iter().map(|(name, property)| (name.as_str(), property))
     }
 
+    pub(crate) fn is_bare(&self, name: &str) -> bool {
+        self.bare.iter().any(|bare| bare == name)
+    }
+
+    /// Adds the properties of `other` that are not set here.
+    pub fn complete(&mut self, other: Self) {
+        for (name, property) in other.properties {
+            self.properties.entry(name).or_insert(property);
+        }
+        for (name, property) in other.jvm {
+            self.jvm.entry(name).or_insert(property);
+        }
+        self.bare.extend(other.bare);
+    }
+
     /// Options that could not be read, and why. They may have asked for authentication or TLS.
     pub fn unreadable_options(&self) -> Option<(&Origin, &str)> {
         self.unreadable.as_ref().map(|(origin, reason)| (origin, reason.as_str()))
@@ -246,6 +263,9 @@ impl SystemProperties {
         let mut words = words.into_iter().peekable();
         while let Some(word) = words.next() {
             if let Some(definition) = word.strip_prefix("-D") {
+                if !definition.contains('=') {
+                    self.bare.push(definition.to_owned());
+                }
                 self.define(definition, origin);
             } else if let Some(agent) = word.strip_prefix("-javaagent:") {
                 if !self.agents.iter().any(|known| known == agent) {

@@ -13,7 +13,7 @@ mod restrictions;
 mod security;
 mod servers;
 mod settings;
-mod variables;
+pub(crate) mod variables;
 mod volumes;
 
 use std::path::{Path, PathBuf};

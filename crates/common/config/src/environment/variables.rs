@@ -147,7 +147,7 @@ impl Variables {
     }
 }
 
-pub(super) fn parse_flag(text: &str) -> Option<bool> {
+pub(crate) fn parse_flag(text: &str) -> Option<bool> {
     match text.trim().to_ascii_lowercase().as_str() {
         "true" | "yes" | "on" | "1" => Some(true),
         "false" | "no" | "off" | "0" => Some(false),
@@ -156,7 +156,7 @@ pub(super) fn parse_flag(text: &str) -> Option<bool> {
 }
 
 /// `- NAME="value"` in a compose file, and any line of an env file, keeps its quotes.
-pub(super) fn unquote(text: &str) -> &str {
+pub(crate) fn unquote(text: &str) -> &str {
     let text = text::trim(text);
     let inner = |quote: char| {
         text.strip_prefix(quote)?.strip_suffix(quote).filter(|inner| !inner.contains(quote))

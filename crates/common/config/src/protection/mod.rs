@@ -1,13 +1,13 @@
 //! Mistakes in security settings: a bad value, or a name that is mistyped or in the wrong place.
 //!
 //! Each stops the start, unless the server is as strict anyway as the line asks for. A value that
-//! cannot be read asks for the strictest.
+//! cannot be read asks for the strictest, and an empty one for nothing.
 
 mod spelling;
 pub mod table;
 mod written;
 
-use self::table::Kind;
+use self::table::{Kind, meant_level};
 use self::written::Line;
 pub use self::written::Written;
 use crate::keys::{self, KeySpec, Status, Style};
@@ -15,16 +15,41 @@ use crate::{Error, sections, suggest, values};
 
 /// Adds all mistakes to the result of loading, so that one attempt shows them.
 pub fn check<T>(written: &Written, loaded: Result<T, Error>) -> Result<T, Error> {
-    let mistake = |line: &Line| match line.spec {
-        Some(spec) => bad_value(line, spec),
-        None => unread_name(line, written),
-    };
-    let mut errors: Vec<Error> = written.lines().iter().filter_map(mistake).collect();
+    let mut errors = mistakes(written);
+    if let Err(first) = &loaded {
+        errors.extend(written.lines().iter().filter_map(|line| further_refusal(line, first)));
+    }
     if errors.is_empty() {
         return loaded;
     }
     errors.extend(loaded.err());
     Err(Error::Several(errors))
+}
+
+/// The mistakes that Java starts with.
+pub fn mistakes(written: &Written) -> Vec<Error> {
+    let mistake = |line: &Line| {
+        let own = match line.spec {
+            Some(spec) => bad_value(line, spec),
+            None => unread_name(line, written),
+        };
+        own.or_else(|| setting_in_value(line, written))
+    };
+    written.lines().iter().filter_map(mistake).collect()
+}
+
+/// Whether loading itself refuses a bad value.
+fn is_parsed_strictly(spec: &KeySpec) -> bool {
+    spec.style == Style::StrictBool || spec.name() == "oxkeeper.tls.mode"
+}
+
+/// A value that loading would refuse too, had it not ended at `first`.
+fn further_refusal(line: &Line, first: &Error) -> Option<Error> {
+    let spec = line.spec.filter(|spec| is_parsed_strictly(spec))?;
+    let Kind::Levels(levels) = Kind::of(spec.name())? else { return None };
+    let is_first = matches!(first, Error::Value { origin, .. } | Error::Unusable { origin, .. } if *origin == line.origin);
+    let is_bad = exact_level(levels, &line.value).is_none();
+    (is_bad && !is_first).then(|| must_be(line, &levels.join(" or ")))
 }
 
 impl KeySpec {
@@ -36,9 +61,7 @@ impl KeySpec {
 
 fn bad_value(line: &Line, spec: &KeySpec) -> Option<Error> {
     let allowed = match (Kind::of(spec.name())?, spec.style) {
-        // Loading refuses these itself.
-        (_, Style::StrictBool) => return None,
-        _ if spec.name() == "oxkeeper.tls.mode" => return None,
+        _ if is_parsed_strictly(spec) || line.value.is_empty() && !line.is_bare => return None,
         (Kind::Levels(levels), style) => {
             let asked = asked_level(levels, &line.value);
             if Kind::Levels(levels).is_kept(asked, read_as(spec, &line.value)) {
@@ -50,20 +73,28 @@ fn bad_value(line: &Line, spec: &KeySpec) -> Option<Error> {
         _ if spec.name() == "authProvider.*" => mistyped_provider(&line.value)?,
         _ => return None,
     };
+    Some(must_be(line, &allowed))
+}
+
+fn must_be(line: &Line, allowed: &str) -> Error {
     let mut reason = format!("must be {allowed}; a security setting is never guessed");
     if line.value.contains('#') {
         reason += ". A comment after a value is part of it; put it on its own line";
     }
-    Some(Error::Value {
+    Error::Value {
         origin: line.origin.clone(),
         key: line.name.clone(),
         value: line.value.clone(),
         reason,
-    })
+    }
 }
 
 fn asked_level(levels: &[&'static str], value: &str) -> &'static str {
-    levels.iter().find(|level| level.eq_ignore_ascii_case(value)).unwrap_or(&levels[0])
+    meant_level(levels, value).unwrap_or(levels[0])
+}
+
+fn exact_level(levels: &[&'static str], value: &str) -> Option<&'static str> {
+    levels.iter().copied().find(|level| level.eq_ignore_ascii_case(value.trim()))
 }
 
 /// The value that the server acts on if a setting has this text.
@@ -72,7 +103,7 @@ fn read_as<'a>(spec: &KeySpec, text: &'a str) -> &'a str {
     let fails_closed = spec.stays_on()
         || matches!(spec.name(), "oxkeeper.console" | "oxkeeper.admin.superUserOnly");
     match spec.style {
-        _ if fails_closed => asked_level(levels, text.trim()),
+        _ if fails_closed => exact_level(levels, text).unwrap_or(levels[0]),
         Style::ExactWord(word) if text != word => spec.default,
         Style::Bool | Style::BoolTrue if !values::lenient_bool(text) => "false",
         Style::OneOf(_) if text.is_empty() => spec.default,
@@ -84,15 +115,52 @@ fn read_as<'a>(spec: &KeySpec, text: &'a str) -> &'a str {
 fn mistyped_provider(value: &str) -> Option<String> {
     let classes = sections::PROVIDERS.map(|(class, _)| class);
     let bare = value.split_whitespace().next()?.trim_matches(['"', '\'']);
-    let meant = classes.into_iter().find(|class| suggest::is_slip(bare, class))?;
+    let (package, name) = bare.rsplit_once('.').unwrap_or(("", bare));
+    let is_foreign = !package.is_empty() && !package.starts_with("org.apache.zookeeper");
+    let ending = format!(".{}", name.to_lowercase());
+    let meant = classes.into_iter().find(|class| {
+        suggest::is_slip(bare, class) || !is_foreign && class.to_lowercase().ends_with(&ending)
+    })?;
     (!classes.contains(&value)).then(|| meant.to_owned())
 }
 
+/// A setting that has become part of a value, as after `export` or a missing line break.
+fn setting_in_value(line: &Line, written: &Written) -> Option<Error> {
+    let text = line.value.split('#').next().filter(|_| line.is_in_file())?;
+    text.split('=').zip(text.split('=').skip(1)).find_map(|(before, after)| {
+        let inner = Line {
+            name: example_name(spelling::at_end(before)?.name()),
+            value: after.split_whitespace().next()?.to_owned(),
+            origin: line.origin.clone(),
+            spec: None,
+            is_bare: false,
+        };
+        let right = right_name(&inner, written)?;
+        let meant = if right == inner.name {
+            format!("{right} at the start of its own line")
+        } else {
+            right
+        };
+        Some(Error::Name { origin: inner.origin, key: inner.name, meant })
+    })
+}
+
 fn unread_name(line: &Line, written: &Written) -> Option<Error> {
+    let meant = right_name(line, written)?;
+    Some(Error::Name { origin: line.origin.clone(), key: line.name.clone(), meant })
+}
+
+/// A name that can be copied, also of a key with a free ending.
+fn example_name(name: &str) -> String {
+    name.replace('*', "1")
+}
+
+/// What to write instead of an unread name, if a protection is lost by it.
+fn right_name(line: &Line, written: &Written) -> Option<String> {
     let mut meant = if line.is_in_file() {
-        spelling::of_key(&line.name)
+        spelling::of_key(&line.name, &line.value)
     } else {
-        spelling::of_flag(&line.name)
+        spelling::of_flag(&line.name, &line.value)
     }?;
     // Without the folder, no mode protects anything.
     let folder = keys::by_key("oxkeeper.tls.dir")?;
@@ -122,5 +190,5 @@ fn unread_name(line: &Line, written: &Written) -> Option<Error> {
         (_, Some(property)) => format!("-D{property} in SERVER_JVMFLAGS"),
         (_, None) => format!("{} in the configuration file", meant.name()),
     };
-    Some(Error::Name { origin: line.origin.clone(), key: line.name.clone(), meant: right })
+    Some(example_name(&right))
 }

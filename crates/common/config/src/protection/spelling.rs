@@ -1,5 +1,6 @@
 //! Finds the setting that was meant by a name which the server does not read.
 
+use super::table::Kind;
 use crate::keys::{self, KeySpec};
 use crate::suggest;
 
@@ -7,24 +8,23 @@ use crate::suggest;
 const JAAS_FILE: &str = "java.security.auth.login.config";
 
 /// The setting that a key of the file stands for.
-pub fn of_key(key: &str) -> Option<&'static KeySpec> {
+pub fn of_key(key: &str, value: &str) -> Option<&'static KeySpec> {
     let key = key.trim_start_matches("-D");
-    let key = without_prefix(key).unwrap_or(key);
-    let of_folder =
-        || keys::by_key("oxkeeper.tls.dir").filter(|_| letters(key).starts_with("oxkeepertls"));
+    let key = after_prefix(key, "zookeeper").unwrap_or(key);
+    let is_likely = |name: &&str| Kind::of(name).is_some() || suggest::is_slip(key, name);
     same_letters(key)
         .or_else(|| keys::all().find(|spec| has_same_words(key, spec.name())))
-        .or_else(|| suggest::key(key).and_then(keys::by_key))
-        .or_else(|| provider(key))
-        .or_else(|| shortened(key))
-        .or_else(of_folder)
+        .or_else(|| suggest::key(key).filter(is_likely).and_then(keys::by_key))
+        .or_else(|| longer_or_shorter(key, value))
 }
 
 /// The setting that a `-D` flag stands for. One without our prefixes may be another program's, so
 /// resembling a setting is not enough.
-pub fn of_flag(name: &str) -> Option<&'static KeySpec> {
-    if without_prefix(name).is_some() || name.starts_with("oxkeeper.") {
-        of_key(name)
+pub fn of_flag(name: &str, value: &str) -> Option<&'static KeySpec> {
+    let has_prefix =
+        |prefix: &&str| name.starts_with(prefix) || after_prefix(name, prefix).is_some();
+    if ["zookeeper", "oxkeeper"].iter().any(has_prefix) || name.starts_with("zk.") {
+        of_key(name, value)
     } else if suggest::is_slip(name, JAAS_FILE) {
         keys::by_property(JAAS_FILE)
     } else {
@@ -32,34 +32,48 @@ pub fn of_flag(name: &str) -> Option<&'static KeySpec> {
     }
 }
 
-/// What follows `zookeeper.`, which may be mistyped itself.
-fn without_prefix(name: &str) -> Option<&str> {
+/// The setting whose key ends `text`.
+pub fn at_end(text: &str) -> Option<&'static KeySpec> {
+    let text = text.trim_end().trim_end_matches(|c: char| c.is_ascii_digit());
+    let found = keys::all().filter(|spec| text.ends_with(spec.name().trim_end_matches('*')));
+    found.max_by_key(|spec| spec.name().len())
+}
+
+/// What follows `prefix`, which may be mistyped after its first letter.
+fn after_prefix<'a>(name: &'a str, prefix: &str) -> Option<&'a str> {
     let (first, rest) = name.split_once(['.', '_'])?;
-    let is_prefix = first.starts_with(['z', 'Z']) && suggest::is_slip(first, "zookeeper");
+    let is_prefix = letters(first).starts_with(&prefix[..1]) && suggest::is_slip(first, prefix);
     is_prefix.then_some(rest)
 }
 
 fn same_letters(name: &str) -> Option<&'static KeySpec> {
-    let wanted = letters(name);
-    keys::all().find(|spec| letters(spec.name().trim_start_matches("zookeeper.")) == wanted)
+    let bare =
+        |name: &str| letters(name.trim_start_matches("zookeeper.").trim_start_matches("oxkeeper."));
+    let wanted = bare(name);
+    keys::all().find(|spec| bare(spec.name()) == wanted)
 }
 
-/// The setting that begins with `key`, as with `ssl.ciphers`.
-fn shortened(key: &str) -> Option<&'static KeySpec> {
+/// The setting that begins with `key`, or else the longest security setting that `key` contains and
+/// `value` fits. The value keeps `ssl.quorum.provider=JDK` from meaning `sslQuorum`.
+fn longer_or_shorter(key: &str, value: &str) -> Option<&'static KeySpec> {
     /// Fewer may be an ordinary word, such as "security".
     const LETTERS_MIN: usize = 10;
-    let start = Some(letters(key)).filter(|start| start.len() >= LETTERS_MIN)?;
-    keys::all().find(|spec| letters(spec.name()).starts_with(&start))
+    let written = letters(key);
+    let first_part = key.split('.').next()?;
+    let is_begun = |spec: &&KeySpec| {
+        written.len() >= LETTERS_MIN && letters(spec.name()).starts_with(&written)
+    };
+    let is_contained = |spec: &&KeySpec| {
+        let name = letters(spec.name().trim_end_matches(".dir"));
+        Kind::of(spec.name()).is_some_and(|kind| kind.fits(value))
+            && (written.contains(&name) || suggest::is_slip(first_part, &name))
+    };
+    let contained = || keys::all().filter(is_contained).max_by_key(|spec| spec.name().len());
+    keys::all().find(is_begun).or_else(contained)
 }
 
 fn letters(name: &str) -> String {
     name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect()
-}
-
-/// The ending of `authProvider.*` is free, and must not count as a difference.
-fn provider(key: &str) -> Option<&'static KeySpec> {
-    let (stem, _) = key.rsplit_once('.')?;
-    keys::by_key("authProvider.*").filter(|_| suggest::is_slip(stem, "authProvider"))
 }
 
 /// Whether `key` has the words of `name` in any order. One may be missing, and "enable" added.
@@ -88,6 +102,7 @@ fn words(name: &str) -> Vec<String> {
         }
         spaced.push(letter);
     }
-    let spaced = spaced.to_ascii_lowercase().replace("enabled", "enable");
+    let spaced =
+        spaced.to_ascii_lowercase().replace("enabled", "enable").replace("authentication", "auth");
     spaced.split(['.', '_', '-']).map(str::to_owned).collect()
 }

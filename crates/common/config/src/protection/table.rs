@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use net::is_loopback;
 
+use crate::environment::variables::{parse_flag, unquote};
 use crate::values;
 
 /// How the values of a key restrict access.
@@ -120,6 +121,14 @@ impl Kind {
         RESTRICTIONS.iter().chain(OTHERS).find(|(known, _)| *known == name).map(|(_, kind)| *kind)
     }
 
+    /// Whether `value` may be meant for such a key.
+    pub fn fits(self, value: &str) -> bool {
+        match self {
+            Kind::Levels(levels) => meant_level(levels, value).is_some(),
+            _ => true,
+        }
+    }
+
     /// Whether `value` asks for more than the most open one.
     pub fn restricts(self, value: &str) -> bool {
         match self {
@@ -145,6 +154,16 @@ impl Kind {
             Kind::Unordered => false,
         }
     }
+}
+
+/// The level that a person reads in `value`, which may have quotes, a comment, or `no` for `false`.
+pub fn meant_level(levels: &[&'static str], value: &str) -> Option<&'static str> {
+    let word = unquote(value.split('#').next()?);
+    let flag = parse_flag(word);
+    let is_meant = |level: &&str| {
+        level.eq_ignore_ascii_case(word) || flag.is_some() && parse_flag(level) == flag
+    };
+    levels.iter().copied().find(is_meant)
 }
 
 /// An unknown value counts as the most open.

@@ -1,5 +1,6 @@
 //! The lines of the file and the `-D` flags as one list, also of a configuration that does not load.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::keys::{self, KeySpec};
@@ -12,6 +13,8 @@ pub struct Line {
     pub origin: Origin,
     /// The setting that it sets; `None` if the server does not read this name in this place.
     pub spec: Option<&'static KeySpec>,
+    /// Whether it is a name without `=`, which a person reads as a switch that is on.
+    pub is_bare: bool,
 }
 
 /// What the operator has written, without the flags that the file overrides.
@@ -29,11 +32,12 @@ impl Line {
 
 impl Written {
     pub fn new(
-        file: Option<(&Path, &Properties)>,
+        file: Option<(&Path, &str, &Properties)>,
         flags: &SystemProperties,
         loaded: Option<&Config>,
     ) -> Self {
-        let mut lines = file.map(|(path, file)| lines_of(path, file)).unwrap_or_default();
+        let mut lines =
+            file.map(|(path, text, file)| lines_of(path, text, file)).unwrap_or_default();
         for (name, flag) in flags.iter().chain(flags.jvm_properties()) {
             let key = name.strip_prefix("zookeeper.").unwrap_or(name);
             // Only Java's test controller reads zookeeper.clientPortAddress.
@@ -42,7 +46,13 @@ impl Written {
                 |line: &Line| line.is_in_file() && line.spec == spec && line.name == key;
             if !lines.iter().any(overrides) {
                 let origin = flag.origin.clone();
-                lines.push(Line { name: name.to_owned(), value: flag.value.clone(), origin, spec });
+                lines.push(Line {
+                    name: name.to_owned(),
+                    value: flag.value.clone(),
+                    origin,
+                    spec,
+                    is_bare: flags.is_bare(name),
+                });
             }
         }
         Written { lines, implied: loaded.map(implied).unwrap_or_default() }
@@ -67,7 +77,8 @@ impl Written {
     }
 }
 
-fn lines_of(path: &Path, file: &Properties) -> Vec<Line> {
+fn lines_of(path: &Path, text: &str, file: &Properties) -> Vec<Line> {
+    let texts: BTreeSet<&str> = text.lines().map(str::trim).collect();
     let lines = file.iter().map(|entry| {
         let key = values::trim(&entry.key);
         Line {
@@ -76,6 +87,7 @@ fn lines_of(path: &Path, file: &Properties) -> Vec<Line> {
             origin: Origin::File { path: path.to_owned(), line: entry.line },
             // That pattern would cover every mistyped key of the provider.
             spec: keys::by_key(key).filter(|spec| spec.key != Some("metricsProvider.*")),
+            is_bare: texts.contains(key),
         }
     });
     lines.collect()

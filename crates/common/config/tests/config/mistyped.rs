@@ -9,7 +9,8 @@ fn a_bad_value_is_refused_as_a_line_and_as_a_flag() {
     for line in [
         "sessionRequireClientSASLAuth=yes",
         "sessionRequireClientSASLAuth=true # since the audit",
-        "sessionRequireClientSASLAuth=",
+        "admin.enableServer=no",
+        "authProvider.1=SASLAuthenticationProvider",
         "enforce.auth.enabled=\"true\"",
         "admin.enableServer=False",
         "admin.forceHttps=1",
@@ -43,7 +44,17 @@ fn a_name_without_effect_is_refused_with_the_right_one() {
         ("ssl.ciphers=TLS_AES_256_GCM_SHA384", "ssl.ciphersuites"),
         ("ssl.cipherSuites=TLS_AES_256_GCM_SHA384", "ssl.ciphersuites"),
         ("metricsProvider.httpsport=7001", "metricsProvider.httpsPort"),
-        ("authprovider.kerberos=a.B", "authProvider.*"),
+        ("authprovider.kerberos=a.B", "authProvider.1"),
+        ("authProvder.kerberos=a.B", "authProvider.1"),
+        ("-Doxkeper.tls.dir=/tls", "-Dzookeeper.oxkeeper.tls.dir"),
+        ("-Doxkeeper.sessionRequireClientSASLAuth=true", "-Dzookeeper.sessionRequire"),
+        ("oxkeeper.enforce.auth.enabled=true", "enforce.auth.enabled"),
+        ("enforce.authentication.enabled=true", "enforce.auth.enabled"),
+        ("sessionRequireClientSASLAuthentication=true", "sessionRequireClientSASLAuth"),
+        ("oxkeeper.console.mode=off", "oxkeeper.console?"),
+        ("zookeeper.console=off", "oxkeeper.console?"),
+        ("export audit.enable=true", "audit.enable at the start"),
+        ("4lw.commands.whitelist=srvrsslQuorum=true", "sslQuorum at the start"),
         ("java.security.auth.login.config=/jaas", "-Djava.security.auth.login.config"),
         ("oxkeeper.tls.dir=/tls\noxkeeper.tls.mode=prefer\nportUnificaton=false", "portUnif"),
         ("-Doxkeeper.tls.dir=/tls", "-Dzookeeper.oxkeeper.tls.dir"),
@@ -84,6 +95,8 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
         "audit.enable=true",
         "ssl.client.enable=true",
         "ssl.enabled=true",
+        "ssl.quorum.vendorEngine=native",
+        "vendor=a # sslQuorum=true",
         "ssl.key.password=secret",
         "ssl.clientAuth=",
         "metricsProvider.port=7000",
@@ -98,6 +111,7 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
         "-Djava.security.krb5.debug=true",
         "-Doxkeeper.diagnose=false",
         "-Doxkeeper.jps=false",
+        "-Dcom.sun.management.jmxremote.ssl.enabled.protocols=TLSv1.2",
         "-Dhttps.protocols=TLSv1.2",
     ];
     loaded(Server::new().load_raw(&lines.join("\n"), &flags));
@@ -106,8 +120,24 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
 
 #[test]
 fn all_mistakes_are_named_at_once_and_without_secrets() {
-    let lines = "audit.enable=yes\nssl.keystore=hunter2\nsslQuorum=on";
+    let lines = "audit.enable=yes\nssl.keystore=hunter2\nsslQuorum=on\nreconfigEnabled=maybe\n\
+                 oxkeeper.tls.mode=requird";
     let error = Server::new().load(lines).unwrap_err();
-    assert_eq!(error.parts().len(), 3, "{error}");
+    assert_eq!(error.parts().len(), 5, "{error}");
     assert!(!error.to_string().contains("hunter2"), "{error}");
+}
+
+#[test]
+fn a_value_that_asks_for_the_open_level_starts() {
+    for value in ["no", "0", "false # off", "\"false\"", ""] {
+        loaded(Server::new().load(&format!("audit.enable={value}")));
+        loaded(Server::new().load_with(&[&format!("-Dzookeeper.fips-mode={value}")]));
+    }
+    loaded(Server::new().load("admin.enableServer=yes"));
+}
+
+#[test]
+fn a_switch_without_an_equals_sign_is_refused() {
+    assert!(Server::new().load("audit.enable").is_err());
+    assert!(Server::new().load_with(&["-Dzookeeper.audit.enable"]).is_err());
 }
