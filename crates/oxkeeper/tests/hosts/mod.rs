@@ -2,6 +2,7 @@
 
 mod addresses;
 mod demo;
+mod doctor_flags;
 mod doctor_keys;
 mod examples;
 mod file_systems;

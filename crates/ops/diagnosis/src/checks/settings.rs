@@ -77,9 +77,13 @@ fn place_of(config: &ConfigFile, error: &Error) -> (String, String) {
 
 /// A command that shows the place.
 fn show(config: &ConfigFile, origin: &Origin) -> String {
-    match origin {
-        Origin::File { path: file, line } => format!("sed -n {line}p {}", path(file)),
-        Origin::Environment(variable) => format!("echo \"${variable}\""),
+    match (origin, &config.process) {
+        (Origin::File { path: file, line }, _) => format!("sed -n {line}p {}", path(file)),
+        (Origin::Environment(variable), Some(server)) if std::env::var_os(variable).is_none() => {
+            format!("grep -z ^{variable}= /proc/{}/environ", server.pid)
+        }
+        (Origin::Environment(variable), _) => format!("echo \"${variable}\""),
+        (Origin::Argument, Some(server)) => format!("ps -ww -o args= -p {}", server.pid),
         _ => show_file(&config.path),
     }
 }

@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use config::{Config, Entry, Member, Membership, Properties, ServerId, SystemProperties, text};
 
 use super::directory::Context;
-use super::{Denied, Directory, Installation, KeyStore, ServerProcess, User, key_stores};
+use super::{
+    Denied, Directory, Installation, KeyStore, ServerProcess, User, key_stores, running_flags,
+};
 use crate::system::{may_write, owner_and_mode};
 
 /// The default port of Java's admin server.
@@ -45,9 +47,14 @@ pub struct ConfigFile {
 }
 
 impl ConfigFile {
-    /// Reads a file and looks for its installation and its server.
+    /// Reads a file and looks for its installation and its server, whose flags complete `properties`.
     pub(crate) fn find(path: &Path, properties: &SystemProperties) -> io::Result<Self> {
-        Self::read(path, properties, &Installation::find(Some(path)), ServerProcess::find(path))
+        let process = ServerProcess::find(path);
+        let mut properties = properties.clone();
+        if let Some(flags) = process.as_ref().and_then(running_flags::of) {
+            properties.complete(flags);
+        }
+        Self::read(path, &properties, &Installation::find(Some(path)), process)
     }
 
     pub(super) fn read(

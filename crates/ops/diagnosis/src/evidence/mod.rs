@@ -24,6 +24,7 @@ mod reachability;
 mod recent_txns;
 mod reported;
 mod revocation_lists;
+mod running_flags;
 mod server;
 mod session;
 mod tls_probe;
