@@ -55,7 +55,8 @@ pub(crate) async fn ask_others(site: &Site, config: &Config) -> Result<Others, F
 /// By the list, by the configuration of a server on this host, or else at this server's port.
 fn client_addresses(member: &Member, config: &Config) -> Vec<Server> {
     let local = Process::all().into_iter().filter(Process::shares_network).filter_map(|process| {
-        let other = Config::from_file(process.config()?, &SystemProperties::default()).ok()?;
+        let (other, _) =
+            Config::with_mistakes(&process.config()?, &SystemProperties::default()).ok()?;
         let listed = other.ensemble.membership.members.get(&member.id)?;
         let is_it = other.ensemble.my_id == Some(member.id) && listed.addresses == member.addresses;
         other.listeners.plain.or(other.listeners.secure).filter(|_| is_it)

@@ -166,20 +166,24 @@ impl Site {
     }
 
     /// The configuration as a server sees it that is started so. Relative paths are that server's
-    /// from here on.
-    pub fn load(&self, launch: &Launch) -> Result<Config, Failure> {
-        self.try_load(&self.config_file, launch)?
+    /// from here on. The errors are mistakes that keep Oxkeeper from starting, but not Java.
+    pub fn load(
+        &self,
+        file: &Path,
+        launch: &Launch,
+    ) -> Result<(Config, Vec<config::Error>), Failure> {
+        enter(launch)?;
+        Config::with_mistakes(file, &launch.properties())
             .map_err(|error| Failure::invalid(error.to_string()))
     }
 
-    /// As [`Self::load`], for any file. The inner error is a server's refusal.
+    /// As [`Self::load`], but the inner error has all that Oxkeeper refuses.
     pub fn try_load(
         &self,
         file: &Path,
         launch: &Launch,
     ) -> Result<Result<Config, config::Error>, Failure> {
-        std::env::set_current_dir(&launch.directory)
-            .map_err(|error| Failure::file("enter", &launch.directory, &error))?;
+        enter(launch)?;
         Ok(Config::from_file(file, &launch.properties()))
     }
 
@@ -219,6 +223,11 @@ impl Site {
         let server = Server { host: host.to_owned(), port: address.port };
         self.port(&server, listeners.plain.is_none(), config).map(|port| (server, port))
     }
+}
+
+fn enter(launch: &Launch) -> Result<(), Failure> {
+    std::env::set_current_dir(&launch.directory)
+        .map_err(|error| Failure::file("enter", &launch.directory, &error))
 }
 
 pub(crate) fn names_file(name: &str) -> bool {

@@ -86,7 +86,7 @@ pub(crate) async fn run(site: &Site, options: &SwitchOptions, wanted: Kind) -> O
             .await?;
         // The answer may have taken long.
         if old.is_some() {
-            switch.require_protections()?;
+            switch.require_protections().await?;
             switch.require_quorum(options).await?;
         }
     }
@@ -158,7 +158,7 @@ impl<'a> Switch<'a> {
         })?;
         let noted_commands = noted_commands.unwrap_or_default();
         let commands = options.commands.clone().or(noted_commands.clone());
-        let config = site.load(&oxkeeper)?;
+        let (config, _) = site.load(&site.config_file, &oxkeeper)?;
         let earlier_file = site.running(wanted.other()).and_then(|process| process.config());
         let earlier_file = earlier_file.unwrap_or(site.config_file.clone());
         let is_interrupted = Cell::new(false);
@@ -235,7 +235,7 @@ impl<'a> Switch<'a> {
             _ => {}
         }
         if !is_started {
-            plan.extend(self.require_protections()?);
+            plan.extend(self.require_protections().await?);
         }
         if let Some(old) = old {
             plan.push(format!("note: {}", self.require_quorum(options).await?));
@@ -258,16 +258,25 @@ impl<'a> Switch<'a> {
     }
 
     /// Refuses a rollback that would end a protection. Returns notes for the plan.
-    fn require_protections(&self) -> Result<Vec<String>, Failure> {
+    async fn require_protections(&self) -> Result<Vec<String>, Failure> {
         if self.wanted != Kind::Java {
             return Ok(Vec::new());
         }
         // Under a supervisor, Oxkeeper may run with another file than the named one.
-        let config = self.site.try_load(&self.earlier_file, &self.oxkeeper)?;
-        let config = config.map_err(|error| Failure::invalid(error.to_string()))?;
+        let (config, mistakes) = self.site.load(&self.earlier_file, &self.oxkeeper)?;
         let is_as_noted = self.commands.start(Kind::Java) == self.noted_commands.start(Kind::Java);
         protections::require_kept(&config, self.java.as_ref().filter(|_| is_as_noted))?;
-        Ok(protections::notes(&config))
+        if self.site.running(Kind::Oxkeeper).is_some() {
+            let (server, _) = self.site.own_port(&config)?;
+            protections::require_tls_kept(&config, &server).await?;
+        }
+        let mut notes = protections::notes(&config);
+        for mistake in mistakes {
+            notes.push(format!(
+                "note: Java starts with this, but Oxkeeper would not start again: {mistake}"
+            ));
+        }
+        Ok(notes)
     }
 
     async fn require_quorum(&self, options: &SwitchOptions) -> Result<String, Failure> {

@@ -1,11 +1,15 @@
-//! What a rollback would end. It is refused if Java would admit somebody whom Oxkeeper keeps out.
+//! What a rollback would end. It is refused if Java would admit somebody whom Oxkeeper keeps out,
+//! or lock users out of their nodes.
 
-use command_line::Failure;
+use client::Server;
+use command_line::{Failure, escape_controls, speaks_tls};
 use config::{Config, keys};
 
 use super::stored_access;
 use crate::check::class_path;
 use crate::launch::Launch;
+
+const PATHS_SHOWN: usize = 5;
 
 /// Switches that older releases of Java ignore: the key, its strict value, and the first 3.x with it.
 const SINCE: [(&str, &str, u32); 5] = [
@@ -27,9 +31,22 @@ pub(super) fn require_kept(config: &Config, java: Option<&Launch>) -> Result<(),
         return Ok(());
     }
     Err(Failure::new(format!(
-        "nothing was changed, because Java would protect less. {}",
+        "nothing was changed, because Java would not keep the present protection. {}",
         lost.join(". ")
     )))
+}
+
+/// The file may have lost its TLS settings since `server` was started.
+pub(super) async fn require_tls_kept(config: &Config, server: &Server) -> Result<(), Failure> {
+    let is_plain =
+        config.listeners.plain.is_some() && !is(config, "client.portUnification", "true");
+    if is_plain && speaks_tls(server).await == Some(true) {
+        return Err(Failure::new(format!(
+            "nothing was changed, because {server} uses TLS, but the configuration now makes it a \
+             plain port. Make it the secureClientPort, or restart Oxkeeper first if TLS is to end there"
+        )));
+    }
+    Ok(())
 }
 
 /// Lines of the plan about what else ends.
@@ -47,9 +64,9 @@ pub(super) fn notes(config: &Config) -> Vec<String> {
 
 fn access_control(config: &Config) -> Option<String> {
     // A running server may have written or purged a file under the first attempt.
-    match stored_access::is_enabled(config).or_else(|_| stored_access::is_enabled(config)) {
-        Ok(false) => None,
-        Ok(true) => Some(
+    match stored_access::read(config).or_else(|_| stored_access::read(config)) {
+        Ok(access) if !access.is_enabled => stored_passwords(&access.password_paths),
+        Ok(_) => Some(
             "It ignores users and roles, and access control is enabled: first protect the granted \
              paths with ACLs, then run `oxkeeper access disable` while this server is up"
                 .to_owned(),
@@ -60,6 +77,22 @@ fn access_control(config: &Config) -> Option<String> {
              by hand"
         )),
     }
+}
+
+fn stored_passwords(paths: &[String]) -> Option<String> {
+    if paths.is_empty() {
+        return None;
+    }
+    let mut shown = paths[..paths.len().min(PATHS_SHOWN)].join(", ");
+    if paths.len() > PATHS_SHOWN {
+        shown += &format!(" and {} more", paths.len() - PATHS_SHOWN);
+    }
+    Some(format!(
+        "It admits nobody by digest:NAME:stored-password, which is in the ACL of {}: first replace \
+         those entries while this server is up. For a node with one owner, run \
+         `oxkeeper cli --auth digest:NAME setAcl PATH auth::cdrwa`",
+        escape_controls(&shown)
+    ))
 }
 
 fn own_settings(config: &Config) -> Vec<String> {
