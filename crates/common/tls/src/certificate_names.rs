@@ -54,6 +54,21 @@ impl CertificateNames {
             || self.addresses.iter().any(|address| other.has_address(*address))
     }
 
+    /// The hosts and addresses that none of `others` is for.
+    pub fn missing_in(&self, others: &[Self]) -> Vec<String> {
+        let hosts = self.hosts.iter().filter(|host| {
+            !others.iter().any(|other| other.hosts.contains(host) || other.has_host(host))
+        });
+        let addresses = self
+            .addresses
+            .iter()
+            .filter(|address| !others.iter().any(|other| other.has_address(**address)));
+        hosts
+            .map(|host| host.escape_debug().to_string())
+            .chain(addresses.map(IpAddr::to_string))
+            .collect()
+    }
+
     pub fn has_address(&self, address: IpAddr) -> bool {
         self.addresses.contains(&address.to_canonical())
     }
@@ -94,5 +109,21 @@ pub(crate) fn is_match(pattern: &str, host: &str) -> bool {
             let rest = host.strip_prefix(start).and_then(|rest| rest.strip_suffix(end));
             rest.is_some_and(|rest| !rest.contains('.'))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_is_missing_unless_a_new_one_covers_it() {
+        let names = |hosts: &str| CertificateNames {
+            hosts: hosts.split(' ').map(str::to_owned).collect(),
+            ..Default::default()
+        };
+        let mut old = names("zk1 zk1.example.com *.example.com");
+        old.addresses.push([10, 0, 0, 1].into());
+        assert_eq!(old.missing_in(&[names("*.example.com")]), ["zk1", "10.0.0.1"]);
     }
 }

@@ -65,6 +65,7 @@ impl Peers {
                     "{path}: peers refuse the new certificate until they have the new trust store too"
                 );
             }
+            warn_of_dropped_names(&path, old, new);
             return Ok(());
         };
         // A change of the trust store alone may be a revocation, which nothing must hold up.
@@ -178,6 +179,18 @@ impl Peers {
             .as_ref()
             .map(|store| store.path.display().to_string())
             .unwrap_or_default()
+    }
+}
+
+/// A name may have been dropped on purpose, so this refuses nothing.
+fn warn_of_dropped_names(path: &str, old: &ServerKeys, new: &ServerKeys) {
+    let Some(before) = old.certificates.first() else { return };
+    let after: Vec<_> = new.certificates.iter().map(|der| CertificateNames::of(der)).collect();
+    let dropped = CertificateNames::of(before).missing_in(&after).join(", ");
+    if !dropped.is_empty() {
+        warn!(
+            "{path}: the new certificate is no longer for {dropped}; reissue it if a peer connects by such a name"
+        );
     }
 }
 

@@ -35,3 +35,14 @@ fn a_refused_handshake_is_logged_with_its_reason_once() {
     let reason = "certificate \"CN=other\" lacks extendedKeyUsage clientAuth";
     assert_eq!(server.log().matches(reason).count(), 1, "{}", server.log());
 }
+
+#[test]
+fn a_refused_renewal_is_an_event() {
+    let Some(host) = Host::new() else { return };
+    host.run("./oxkeeper tls init --hosts localhost,elsewhere certs");
+    host.configure("oxkeeper.tls.dir=certs/localhost oxkeeper.tls.mode=prefer");
+    let mut server = host.start("", "");
+    server.wait_until(|_| host.serves("127.0.0.1"));
+    host.run("cp certs/elsewhere/tls.crt certs/localhost");
+    server.wait_until(|_| host.run("./oxkeeper events").contains("Cannot reload the TLS files"));
+}

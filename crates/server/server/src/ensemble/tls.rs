@@ -55,9 +55,10 @@ pub(super) fn watch_keys(
         return Ok(());
     }
     let status = shared.status.clone();
+    let events = shared.events.clone();
     let work = move || {
         status.repeat_until_stopped(reload::CHECK_INTERVAL, || {
-            reload::refresh("quorum", &stores, &apply);
+            reload::refresh_with_event("quorum", &stores, &events, &apply);
         });
     };
     thread::Builder::new().name("quorum key watch".to_owned()).spawn(work).map(drop)

@@ -95,7 +95,9 @@ pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Resul
     }
     let status = shared.status.clone();
     let clients = clients.clone();
-    spawn("key watch", move || clients.tls.iter().for_each(|tls| tls.watch(&status))).map(drop)
+    let events = shared.events.clone();
+    spawn("key watch", move || clients.tls.iter().for_each(|tls| tls.watch(&status, &events)))
+        .map(drop)
 }
 
 pub(super) fn spawn_user_reload(shared: &Shared, clients: &Arc<Clients>) -> Result<(), StartError> {

@@ -8,6 +8,7 @@ use tls::rustls::ServerConfig;
 use tls::{Family, Reloadable, ServerKeys, Settings};
 
 use super::reload;
+use crate::observe::events::Events;
 use crate::status::Status;
 
 /// The protocol of a client port.
@@ -68,8 +69,8 @@ impl ClientTls {
     }
 
     /// Reloads the stores whenever their files change (`client.certReload`).
-    pub(crate) fn watch(&self, status: &Status) {
-        let refresh = || reload::refresh("client", &self.keys, |_| ());
+    pub(crate) fn watch(&self, status: &Status, events: &Events) {
+        let refresh = || reload::refresh_with_event("client", &self.keys, events, |_| ());
         status.repeat_until_stopped(reload::CHECK_INTERVAL, refresh);
     }
 }
