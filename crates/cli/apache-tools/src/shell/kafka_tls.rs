@@ -12,13 +12,25 @@ const OPTION: &str = "-zk-tls-config-file";
 /// it may also follow the command.
 pub(super) fn take_option(words: &mut Vec<String>) -> Result<Vec<String>, clap::Error> {
     let mut options = words.iter().take_while(|word| *word != "--");
-    let Some(at) = options.position(|word| word == OPTION) else { return Ok(Vec::new()) };
+    let Some(at) = options.position(|word| is_option(word)) else { return Ok(Vec::new()) };
     let refuse = |text: String| clap::Error::raw(ErrorKind::InvalidValue, text + "\n");
-    let file = words.get(at + 1).ok_or_else(|| refuse(format!("{OPTION} needs a file")))?;
+    let option = words.remove(at);
+    let file = match option.split_once('=') {
+        Some((_, file)) => file.to_owned(),
+        None if at < words.len() => words.remove(at),
+        None => return Err(refuse(format!("{OPTION} needs a file"))),
+    };
     let properties =
-        read(file).map_err(|why| refuse(format!("cannot use {OPTION} {file}: {why}")))?;
-    words.drain(at..at + 2);
+        read(&file).map_err(|why| refuse(format!("cannot use {OPTION} {file}: {why}")))?;
+    if !properties.iter().any(|line| line.eq_ignore_ascii_case("zookeeper.client.secure=true")) {
+        eprintln!("{file} does not turn TLS on; add zookeeper.ssl.client.enable=true to it");
+    }
     Ok(properties)
+}
+
+fn is_option(word: &str) -> bool {
+    let name = word.split('=').next().unwrap_or_default();
+    name == OPTION || name.strip_prefix('-') == Some(OPTION)
 }
 
 fn read(file: &str) -> Result<Vec<String>, Box<dyn Error>> {
@@ -60,8 +72,13 @@ mod tests {
         let lines = "broker.id=1\nzookeeper.ssl.client.enable=true\nzookeeper.ssl.keystore.type=PEM\n\
                      zookeeper.ssl.endpoint.identification.algorithm=";
         std::fs::write(path, lines).unwrap();
-        for words in [[super::OPTION, path, "ls", "/"], ["ls", "/", super::OPTION, path]] {
-            let startup = Startup::parse(words.map(str::to_owned)).unwrap();
+        let joined = format!("-{}={path}", super::OPTION);
+        for words in [
+            vec![super::OPTION, path, "ls", "/"],
+            vec!["ls", "/", super::OPTION, path],
+            vec![&joined, "ls", "/"],
+        ] {
+            let startup = Startup::parse(words.into_iter().map(str::to_owned)).unwrap();
             assert_eq!(startup.command, ["ls", "/"]);
             assert_eq!(
                 startup.target.settings.properties,
