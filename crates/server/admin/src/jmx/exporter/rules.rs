@@ -15,29 +15,62 @@ use super::{Bean, Error, pattern};
 const FILE_MAX_BYTES: u64 = 4 << 20;
 
 /// The keys of a file that are applied. `startDelaySeconds` needs no effect: all beans exist at once.
-const FILE_KEYS: [&str; 9] = [
-    "rules",
-    "lowercaseOutputName",
-    "lowercaseOutputLabelNames",
-    "includeObjectNames",
-    "whitelistObjectNames",
-    "excludeObjectNames",
-    "blacklistObjectNames",
-    "excludeObjectNameAttributes",
-    "startDelaySeconds",
+const FILE_KEYS: [(&str, Shape); 9] = [
+    ("rules", Shape::Any),
+    ("lowercaseOutputName", Shape::Flag),
+    ("lowercaseOutputLabelNames", Shape::Flag),
+    ("includeObjectNames", Shape::List),
+    ("whitelistObjectNames", Shape::List),
+    ("excludeObjectNames", Shape::List),
+    ("blacklistObjectNames", Shape::List),
+    ("excludeObjectNameAttributes", Shape::MapOfLists),
+    ("startDelaySeconds", Shape::Single),
 ];
 /// The keys of a rule that are applied.
-const RULE_KEYS: [&str; 9] = [
-    "pattern",
-    "name",
-    "value",
-    "valueFactor",
-    "help",
-    "type",
-    "labels",
-    "attrNameSnakeCase",
-    "cache",
+const RULE_KEYS: [(&str, Shape); 9] = [
+    ("pattern", Shape::Single),
+    ("name", Shape::Single),
+    ("value", Shape::Single),
+    ("valueFactor", Shape::Single),
+    ("help", Shape::Single),
+    ("type", Shape::Single),
+    ("labels", Shape::Map),
+    ("attrNameSnakeCase", Shape::Flag),
+    ("cache", Shape::Flag),
 ];
+
+/// The type of value that a key takes.
+#[derive(Clone, Copy)]
+enum Shape {
+    Any,
+    Single,
+    Flag,
+    List,
+    Map,
+    MapOfLists,
+}
+
+impl Shape {
+    /// What `value` must be, if it is something else. A null counts as no value.
+    fn expected(self, value: &Yaml<'_>) -> Option<&'static str> {
+        let is_map_of = |shape: Shape| {
+            value.is_mapping()
+                && entries(Some(value)).values().all(|item| shape.expected(item).is_none())
+        };
+        let (fits, name) = match self {
+            Shape::Any => return None,
+            Shape::Single => (text(value).is_some(), "a single value"),
+            Shape::Flag => (flag(value).is_some(), "true or false"),
+            Shape::List => (
+                value.as_sequence().is_some_and(|list| list.len() == texts(value).len()),
+                "a list of names",
+            ),
+            Shape::Map => (is_map_of(Shape::Single), "a map of single values"),
+            Shape::MapOfLists => (is_map_of(Shape::List), "a map of lists"),
+        };
+        (!fits && !value.is_null()).then_some(name)
+    }
+}
 
 /// What a rule file says.
 #[derive(Debug, Default)]
@@ -134,7 +167,7 @@ impl Rules {
         for (name, attributes) in entries(get(file, "excludeObjectNameAttributes")) {
             rules.excluded_attributes.push((ObjectName::parse(&name)?, texts(attributes)));
         }
-        rules.skipped.extend(other_keys(file, &FILE_KEYS));
+        rules.skipped.extend(other_keys(file, &FILE_KEYS).chain(wrong_types(file, &FILE_KEYS)));
         let Some(list) = get(file, "rules") else {
             return Ok(Rules { list: vec![Rule::default()], ..rules });
         };
@@ -165,6 +198,10 @@ impl Rules {
 
 impl Rule {
     fn parse(number: usize, yaml: &Yaml<'_>) -> Result<Self, String> {
+        let wrong = wrong_types(yaml, &RULE_KEYS);
+        if !wrong.is_empty() {
+            return Err(wrong.join("; "));
+        }
         let field = |key| get(yaml, key).and_then(text);
         let labels = entries(get(yaml, "labels"))
             .into_iter()
@@ -194,6 +231,12 @@ impl Rule {
         };
         if rule.name.is_some() && rule.pattern.is_none() || !yaml.is_mapping() {
             return Err("it needs a pattern".to_owned());
+        }
+        if let Some(value) = &rule.value
+            && !value.contains('$')
+            && value.trim().parse::<f64>().is_err()
+        {
+            return Err(format!("value {value:?} is no number"));
         }
         if let Some(pattern) = &rule.pattern {
             let labels = rule.labels.iter().flat_map(|(name, value)| [name, value]);
@@ -234,9 +277,18 @@ fn entries<'a, 'b>(map: Option<&'a Yaml<'b>>) -> BTreeMap<String, &'a Yaml<'b>> 
 }
 
 /// A warning for each key that is not among those `applied`. Its value may be a password.
-fn other_keys(map: &Yaml<'_>, applied: &[&str]) -> impl Iterator<Item = String> {
-    let others = entries(Some(map)).into_keys().filter(|key| !applied.contains(&key.as_str()));
+fn other_keys(map: &Yaml<'_>, applied: &[(&str, Shape)]) -> impl Iterator<Item = String> {
+    let others =
+        entries(Some(map)).into_keys().filter(|key| applied.iter().all(|(name, _)| name != key));
     others.map(|key| format!("{} has no effect here", key.escape_debug()))
+}
+
+/// A warning for each of `keys` whose value has another type.
+fn wrong_types(map: &Yaml<'_>, keys: &[(&str, Shape)]) -> Vec<String> {
+    let wrong = |(key, shape): &(&str, Shape)| {
+        Some(format!("{key} must be {}", shape.expected(get(map, key)?)?))
+    };
+    keys.iter().filter_map(wrong).collect()
 }
 
 fn text(value: &Yaml<'_>) -> Option<String> {
@@ -258,9 +310,15 @@ fn texts(list: &Yaml<'_>) -> Vec<String> {
 }
 
 fn is_true(map: &Yaml<'_>, key: &str) -> bool {
-    get(map, key)
-        .and_then(text)
-        .is_some_and(|word| matches!(&*word.to_lowercase(), "true" | "yes" | "on"))
+    get(map, key).and_then(flag) == Some(true)
+}
+
+fn flag(value: &Yaml<'_>) -> Option<bool> {
+    match &*text(value)?.to_lowercase() {
+        "true" | "yes" | "on" => Some(true),
+        "false" | "no" | "off" => Some(false),
+        _ => None,
+    }
 }
 
 #[cfg(test)]
@@ -296,5 +354,19 @@ mod tests {
         assert!(rules.skipped.iter().zip(named).all(|(why, start)| why.starts_with(start)));
         assert_eq!(rules.list[0].number, 3);
         assert_eq!(rules.list[0].labels, [("b".to_owned(), "c".to_owned())]);
+    }
+
+    #[test]
+    fn a_value_of_the_wrong_type_is_named() {
+        for (text, key) in [
+            ("lowercaseOutputName: maybe", "lowercaseOutputName must"),
+            ("excludeObjectNameAttributes: [a]", "Attributes must"),
+            ("excludeObjectNameAttributes: {'a:b=c': d}", "Attributes must"),
+            ("rules: [{pattern: [a]}]", "pattern must"),
+            ("rules: [{pattern: a, labels: [a]}]", "labels must"),
+            ("rules: [{pattern: a, value: x}]", "is no number"),
+        ] {
+            assert!(Rules::parse(text).unwrap().skipped.concat().contains(key), "{text}");
+        }
     }
 }
