@@ -85,10 +85,10 @@ fn check_no_data(dirs: &DataDirs) -> Result<()> {
 /// Whether this is a used `version-2`, a folder with one, or a snapshot or transaction log.
 fn is_data(entry: &Path) -> Result<bool> {
     if entry.ends_with(VERSION_DIR) {
-        return Ok(!entries(entry)?.is_empty());
+        return is_used(entry);
     }
     // Such a folder may be a dataLogDir that was not named, or the dataDir that was meant.
-    if entries(&entry.join(VERSION_DIR)).is_ok_and(|files| !files.is_empty()) {
+    if is_used(&entry.join(VERSION_DIR)).unwrap_or(false) {
         return Ok(true);
     }
     // A server writes a dot before the zxid, and a backup a hyphen.
@@ -96,6 +96,16 @@ fn is_data(entry: &Path) -> Result<bool> {
     let mut parts = name.split(['.', '-']);
     Ok(matches!(parts.next(), Some("snapshot" | "log"))
         && parts.next().is_some_and(|zxid| u64::from_str_radix(zxid, 16).is_ok()))
+}
+
+fn is_used(version_dir: &Path) -> Result<bool> {
+    Ok(entries(version_dir)?.iter().any(|file| !is_side_file(file)))
+}
+
+/// Whether a file in `version-2` says nothing about the tree.
+fn is_side_file(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with("oxkeeper.events") || name.starts_with("oxkeeper.proof-")
 }
 
 fn entries(dir: &Path) -> Result<Vec<PathBuf>> {
@@ -191,6 +201,11 @@ fn publish(dirs: &DataDirs, staged: &Path) -> Result<()> {
     create_private_dir(&dirs.log_dir())?;
     inherit_owner(&dirs.log_dir(), &dirs.data_log_dir);
     let target = dirs.snap_dir();
+    // The events may tell why the restore was needed.
+    for file in entries(&target)?.iter().filter(|file| is_side_file(file)) {
+        let kept = staged.join(file.file_name().unwrap_or_default());
+        fs::rename(file, kept).map_err(Error::io("move", file))?;
+    }
     if target.exists() {
         fs::remove_dir(&target).map_err(Error::io("replace", &target))?;
     }

@@ -44,7 +44,14 @@ fn only_data_keeps_a_restore_out_of_a_directory() {
     fs::rename(shell.path("data/version-2"), shell.path("data/version-2.old")).unwrap();
     shell.fails("restore --from b --data-dir data/version-2.old", "has data");
     shell.fails("restore --from b --data-dir b", "has data");
-    let others = ["data/zookeeper_server.pid", "data/zookeeper.out", "data/log.txt"];
+    fs::create_dir(shell.path("data/version-2")).unwrap();
+    let others = [
+        "data/version-2/oxkeeper.events",
+        "data/version-2/oxkeeper.proof-a",
+        "data/zookeeper_server.pid",
+        "data/zookeeper.out",
+        "data/log.txt",
+    ];
     for name in others {
         fs::write(shell.path(name), "999999999").unwrap();
     }
