@@ -33,6 +33,9 @@ wait_for(b"q:quit")
 os.write(main, b"q") if sys.argv[1] == "key" else top.terminate()
 wait_for(b"\x1b[?1049l")
 assert top.wait() == 0 and termios.tcgetattr(terminal) == before
+seen = b""
+subprocess.run(["./oxkeeper", "top", "--once", "--sort", "watches"], stdout=terminal, env={"TERM": "xterm"})
+wait_for(b"127.0.0.1 digest:billing")
 "#;
 
 #[test]

@@ -170,7 +170,8 @@ impl Args {
         let rows = self.rows.unwrap_or(20);
         let json =
             if self.slow { slow_json(answers, rows) } else { summary(answers, self.sort, rows).1 };
-        output.result(table::render(&self.lists(answers, self.sort, rows)), &json)
+        let width = Screen::width().unwrap_or(usize::MAX);
+        output.result(table::render(&self.lists(answers, self.sort, rows), width), &json)
     }
 }
 

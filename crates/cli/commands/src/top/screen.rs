@@ -31,6 +31,12 @@ impl Screen {
         stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
     }
 
+    /// The columns of standard output, if it is a terminal that knows them.
+    pub fn width() -> Option<usize> {
+        let (columns, _) = stdout().is_terminal().then(terminal::size)?.ok()?;
+        (columns > 0).then_some(columns.into())
+    }
+
     pub fn open() -> io::Result<Self> {
         let (sender, events) = unbounded_channel();
         let screen = Screen { events, is_closed: Arc::default() };

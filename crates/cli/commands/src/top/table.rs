@@ -10,6 +10,8 @@ const HEADINGS: [&str; 8] =
     ["READ/s", "WRITE/s", "IN B/s", "OUT B/s", "LIMIT/s", "CONNS", "WATCHES", "EPHEM"];
 /// Each figure that the rows can be sorted by is still among these.
 const NARROW_HEADINGS: [&str; 6] = ["READ/s", "WRITE/s", "  B/s", "LIMIT/s", "WATCHES", "EPHEM"];
+/// In a narrower terminal, a wide row would end before the identity of its client.
+const WIDE_MIN_COLUMNS: usize = 132;
 
 /// One list: of servers, sessions, addresses, identities, subtrees or slow requests.
 pub(super) struct List {
@@ -25,6 +27,12 @@ pub(super) struct Row {
     pub narrow: String,
 }
 
+impl Row {
+    pub fn text(&self, width: usize) -> &str {
+        if width < WIDE_MIN_COLUMNS { &self.narrow } else { &self.wide }
+    }
+}
+
 impl From<String> for Row {
     fn from(text: String) -> Self {
         Row { wide: text.clone(), narrow: text }
@@ -32,11 +40,11 @@ impl From<String> for Row {
 }
 
 /// An empty list is left out.
-pub(super) fn render(lists: &[List]) -> String {
+pub(super) fn render(lists: &[List], width: usize) -> String {
     let lists = lists.iter().filter(|list| !list.rows.is_empty());
     let lists = lists.map(|list| {
-        let rows: Vec<&str> = list.rows.iter().map(|row| row.wide.as_str()).collect();
-        format!("{}\n{}", list.heading.wide, rows.join("\n"))
+        let rows: Vec<&str> = list.rows.iter().map(|row| row.text(width)).collect();
+        format!("{}\n{}", list.heading.text(width), rows.join("\n"))
     });
     lists.collect::<Vec<_>>().join("\n\n")
 }

@@ -17,8 +17,6 @@ const SORT_KEYS: [(char, Sort); 6] = [
     ('e', Sort::Ephemerals),
 ];
 const SCROLL_COLUMNS: usize = 16;
-/// In a narrower terminal, a wide row would end before the identity of its client.
-const WIDE_MIN_COLUMNS: usize = 132;
 
 pub(super) struct View {
     /// `None` for slow requests, which have one order.
@@ -94,9 +92,7 @@ impl View {
         width: usize,
         height: usize,
     ) -> Vec<StyledContent<String>> {
-        let text = |row: &Row| {
-            if width < WIDE_MIN_COLUMNS { row.narrow.clone() } else { row.wide.clone() }
-        };
+        let text = |row: &Row| row.text(width).to_owned();
         let section = |list: &'a List, first: usize, count: usize| {
             let rows = list.rows.iter().skip(first).take(count).map(text).map(style);
             [text(&list.heading).bold()].into_iter().chain(rows)
