@@ -143,8 +143,9 @@ impl Settings {
         if settings.cacert.is_none() {
             return Err(Failure::invalid(format!(
                 "there is no {}; --tls-dir and {TLS_DIR_VARIABLE} name a folder with ca.crt, \
-                 tls.crt and tls.key",
-                dir.join(folder::AUTHORITY).display()
+                 tls.crt and tls.key. With a public issuer, add --cacert {}",
+                dir.join(folder::AUTHORITY).display(),
+                ops::trust::system_bundle().unwrap_or("FILE".into()).display()
             )));
         }
         if settings.cert.is_none() && file(folder::CERTIFICATE).or(file(folder::KEY)).is_some() {
