@@ -1,7 +1,7 @@
 //! Mistakes in security settings: a bad value, or a name that is mistyped or in the wrong place.
 //!
 //! Each stops the start, unless the server is as strict anyway as the line asks for. A value that
-//! cannot be read asks for the strictest, and an empty one for nothing.
+//! cannot be read asks for the strictest, and so does an empty one for a switch that restricts access.
 
 mod spelling;
 pub mod table;
@@ -35,7 +35,9 @@ pub fn mistakes(written: &Written) -> Vec<Error> {
         };
         own.or_else(|| setting_in_value(line, written))
     };
-    written.lines().iter().filter_map(mistake).collect()
+    // These begin a comment in other formats, and have that effect here too.
+    let is_meant = |line: &&Line| !line.name.starts_with([';', '/']);
+    written.lines().iter().filter(is_meant).filter_map(mistake).collect()
 }
 
 /// Whether loading itself refuses a bad value.
@@ -61,7 +63,7 @@ impl KeySpec {
 
 fn bad_value(line: &Line, spec: &KeySpec) -> Option<Error> {
     let allowed = match (Kind::of(spec.name())?, spec.style) {
-        _ if is_parsed_strictly(spec) || line.value.is_empty() && !line.is_bare => return None,
+        _ if is_parsed_strictly(spec) || is_left_unset(line, spec) => return None,
         (Kind::Levels(levels), style) => {
             let asked = asked_level(levels, &line.value);
             if Kind::Levels(levels).is_kept(asked, read_as(spec, &line.value)) {
@@ -74,6 +76,13 @@ fn bad_value(line: &Line, spec: &KeySpec) -> Option<Error> {
         _ => return None,
     };
     Some(must_be(line, &allowed))
+}
+
+/// An empty restriction may come from a template with an unset variable.
+fn is_left_unset(line: &Line, spec: &KeySpec) -> bool {
+    line.value.is_empty()
+        && !line.is_bare
+        && table::RESTRICTIONS.iter().all(|(key, _)| *key != spec.name())
 }
 
 fn must_be(line: &Line, allowed: &str) -> Error {
@@ -176,7 +185,9 @@ fn right_name(line: &Line, written: &Written) -> Option<String> {
         Kind::Levels(levels) => asked_level(levels, &line.value),
         // Such a value shows that another setting was meant.
         Kind::Address if line.value.parse::<u16>().is_ok() => return None,
-        _ if values::strict_bool(&line.value).is_some() && !line.name.contains("oxkeeper") => {
+        _ if values::strict_bool(&line.value)
+            .is_some_and(|is_on| !is_on || !line.name.contains("oxkeeper")) =>
+        {
             return None;
         }
         _ => &line.value,

@@ -28,7 +28,9 @@ pub fn of_flag(name: &str, value: &str) -> Option<&'static KeySpec> {
     } else if suggest::is_slip(name, JAAS_FILE) {
         keys::by_property(JAAS_FILE)
     } else {
-        same_letters(name).or_else(|| keys::by_key(name))
+        same_letters(name)
+            .filter(|spec| !spec.name().starts_with("oxkeeper."))
+            .or_else(|| keys::by_key(name))
     }
 }
 

@@ -9,6 +9,7 @@ fn a_bad_value_is_refused_as_a_line_and_as_a_flag() {
     for line in [
         "sessionRequireClientSASLAuth=yes",
         "sessionRequireClientSASLAuth=true # since the audit",
+        "sessionRequireClientSASLAuth=",
         "admin.enableServer=no",
         "authProvider.1=SASLAuthenticationProvider",
         "enforce.auth.enabled=\"true\"",
@@ -95,6 +96,9 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
         "audit.enable=true",
         "ssl.client.enable=true",
         "ssl.enabled=true",
+        "; sslQuorum=true",
+        "//secureClientPort=2281",
+        "oxkeeper.tls.enabled=false",
         "ssl.quorum.vendorEngine=native",
         "vendor=a # sslQuorum=true",
         "ssl.key.password=secret",
@@ -111,6 +115,7 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
         "-Djava.security.krb5.debug=true",
         "-Doxkeeper.diagnose=false",
         "-Doxkeeper.jps=false",
+        "-Dconsole=plain",
         "-Dcom.sun.management.jmxremote.ssl.enabled.protocols=TLSv1.2",
         "-Dhttps.protocols=TLSv1.2",
     ];
