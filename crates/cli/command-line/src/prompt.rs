@@ -24,9 +24,9 @@ pub fn password(question: &str) -> Result<Option<String>, Failure> {
     read_password(question)
 }
 
-/// As [`password`], also if standard input is a pipe with other data.
-pub(crate) fn login_password(question: &str) -> Result<Option<String>, Failure> {
-    if io::stderr().is_terminal() { read_password(question) } else { password(question) }
+/// As [`password`], for a command whose standard input has other data.
+pub(crate) fn password_beside_input(question: &str) -> Option<String> {
+    io::stderr().is_terminal().then(|| read_password(question).ok().flatten())?
 }
 
 fn read_password(question: &str) -> Result<Option<String>, Failure> {

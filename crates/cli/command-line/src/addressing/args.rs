@@ -1,5 +1,6 @@
 //! The options of every command that reaches a server, and their order of precedence.
 
+use std::io::{IsTerminal, stdin};
 use std::time::Duration;
 
 use clap::{Args, Command, FromArgMatches};
@@ -10,6 +11,9 @@ use super::settings::{Settings, user_without_password, variable};
 use super::{Layer, Source, Target};
 use crate::prompt;
 use crate::values::positive_duration;
+
+/// It shows no name, which may be a password that lacks its user.
+const QUESTION: &str = "Password:";
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Connection")]
@@ -105,16 +109,30 @@ impl TargetArgs {
                 layers.extend(Contexts::load()?.current()?.map(context));
             }
         }
-        let mut target = Target::new(&layers, self.session_timeout)?;
-        for login in target.logins.iter_mut().filter(|login| user_without_password(login)) {
-            // The name is not shown: it may be a password that lacks its user. Without an answer,
-            // the name alone is the identity, as in Java.
-            if let Some(password) =
-                prompt::login_password("Password:")?.filter(|text| !text.is_empty())
-            {
+        let target = Target::new(&layers, self.session_timeout)?;
+        // A process without a controlling terminal has nobody to ask.
+        Ok(target.with_passwords(|| prompt::password(QUESTION).ok().flatten()))
+    }
+}
+
+impl Target {
+    /// Also asks for a missing password if standard input is a pipe. Only for commands that manage
+    /// users: elsewhere a script may use `digest:NAME` as a whole identity.
+    #[must_use]
+    pub fn asking_beside_input(self) -> Self {
+        if stdin().is_terminal() {
+            return self;
+        }
+        self.with_passwords(|| prompt::password_beside_input(QUESTION))
+    }
+
+    /// Without an answer, the name alone is the identity, as in Java.
+    fn with_passwords(mut self, ask: impl Fn() -> Option<String>) -> Self {
+        for login in self.logins.iter_mut().filter(|login| user_without_password(login)) {
+            if let Some(password) = ask().filter(|text| !text.is_empty()) {
                 *login += &format!(":{password}");
             }
         }
-        Ok(target)
+        self
     }
 }
