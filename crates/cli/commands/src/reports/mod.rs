@@ -4,7 +4,7 @@
 mod forwards;
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use admin_types::query::{Query, Topic};
 use admin_types::report::Member;
@@ -13,18 +13,18 @@ use command_line::{
     CLEANUP_TIMEOUT, ClientPort, Connection, Failure, Output, Target, parse_servers,
 };
 use futures_util::future::join_all;
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use ops::admin_port::{AdminClient, Url, server_name};
 use ops::reports::load::Answer;
 use ops::reports::source::{Question, Source};
+use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use self::forwards::{Forwards, has_reported};
 
-/// After this time without its forwarded report, a member is asked directly too.
+/// After this time without its report, a member is asked the other way too.
 const HEAD_START: Duration = Duration::from_millis(300);
-/// Named servers that take this long have had their time, and are not awaited a second time.
-const SLOW_ROUND: Duration = Duration::from_secs(3);
 /// For finding the HTTP routes of a server.
 const ADMIN_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -41,7 +41,7 @@ pub(crate) struct Ensemble {
     /// The sessions by address, which are kept for the next round.
     connections: BTreeMap<String, Connection>,
     /// The HTTP routes of the server that passes requests on, once they are found.
-    relay: Option<Relay>,
+    relay: Mutex<Option<Relay>>,
 }
 
 struct Relay {
@@ -72,7 +72,7 @@ impl Ensemble {
             admin,
             named: Vec::new(),
             connections: BTreeMap::new(),
-            relay: None,
+            relay: Mutex::default(),
         })
     }
 
@@ -86,7 +86,7 @@ impl Ensemble {
             admin: None,
             named,
             connections: BTreeMap::new(),
-            relay: None,
+            relay: Mutex::default(),
         };
         for address in ensemble.named.clone() {
             ensemble.client(&address)?;
@@ -109,15 +109,11 @@ impl Ensemble {
         for address in self.named.clone() {
             contacts.push(self.client_port(&address));
         }
-        let began = Instant::now();
-        let mut answers = self.ask_all(contacts, question).await;
-        let has_timed_out =
-            began.elapsed() > SLOW_ROUND && answers.iter().any(|answer| answer.report.is_err());
-        let mut forwards = self.forward(&answers, question).await;
+        let (mut answers, mut forwards) = self.ask_named(contacts, question).await;
         let _ = timeout(HEAD_START, forwards.finish()).await;
         forwards.complete(&mut answers);
         self.ask_directly(&mut answers, &mut forwards, question).await;
-        if !has_timed_out && answers.iter().any(|answer| answer.report.is_err()) {
+        if answers.iter().any(|answer| answer.report.is_err()) {
             forwards.finish().await;
         }
         forwards.complete(&mut answers);
@@ -125,6 +121,33 @@ impl Ensemble {
         // One member may have been named twice. Standalone servers all have the id 0.
         answers.dedup_by(|later, first| later.id == first.id && later.id.is_some_and(|id| id != 0));
         answers
+    }
+
+    /// The answers of `contacts`, in their order. Soon after the first report, that server begins to
+    /// ask the members that are still missing.
+    async fn ask_named(
+        &self,
+        contacts: Vec<Contact>,
+        question: &Question,
+    ) -> (Vec<Answer>, Forwards) {
+        let order = Vec::from_iter(contacts.iter().map(|contact| contact.address.clone()));
+        let mut asking = FuturesUnordered::from_iter(
+            contacts.into_iter().map(|contact| self.ask_one(contact, question)),
+        );
+        let mut answers: Vec<Answer> = Vec::new();
+        while answers.iter().all(|answer| answer.report.is_err())
+            && let Some(answer) = asking.next().await
+        {
+            answers.push(answer);
+        }
+        while let Ok(Some(answer)) = timeout(HEAD_START, asking.next()).await {
+            answers.push(answer);
+        }
+        let (forwards, late) =
+            tokio::join!(self.forward(&answers, question), asking.collect::<Vec<_>>());
+        answers.extend(late);
+        answers.sort_by_key(|answer| order.iter().position(|address| *address == answer.address));
+        (answers, forwards)
     }
 
     /// Adds an answer for each member that has none, unless `forwards` get all their reports first.
@@ -165,7 +188,7 @@ impl Ensemble {
     }
 
     /// Starts asking for the reports that are still missing.
-    async fn forward(&mut self, answers: &[Answer], question: &Question) -> Forwards {
+    async fn forward(&self, answers: &[Answer], question: &Question) -> Forwards {
         let mut forwards = Forwards::default();
         let mut members = members(answers);
         members.retain(|(member, _)| !has_reported(answers, member.id));
@@ -180,7 +203,7 @@ impl Ensemble {
     }
 
     /// The routes of the first server that has reported.
-    pub async fn relay(&mut self, answers: &[Answer]) -> Option<(AdminClient, Url)> {
+    pub async fn relay(&self, answers: &[Answer]) -> Option<(AdminClient, Url)> {
         let is_up = |address: &str| {
             answers.iter().any(|answer| answer.address == address && answer.report.is_ok())
         };
@@ -188,11 +211,12 @@ impl Ensemble {
             let url = admin.urls().iter().find(|url| is_up(&server_name(url)))?;
             return Some((admin.clone(), url.clone()));
         }
-        if self.relay.as_ref().is_none_or(|relay| !is_up(&relay.address)) {
+        let mut relay = self.relay.lock().await;
+        if relay.as_ref().is_none_or(|relay| !is_up(&relay.address)) {
             let address = self.named.iter().find(|address| is_up(address))?.clone();
-            self.relay = Some(Relay { routes: self.routes_of(&address).await, address });
+            *relay = Some(Relay { routes: self.routes_of(&address).await, address });
         }
-        self.relay.as_ref()?.routes.clone()
+        relay.as_ref()?.routes.clone()
     }
 
     pub async fn close(&self) {
