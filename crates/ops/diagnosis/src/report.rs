@@ -37,6 +37,11 @@ impl Report {
         looked_at.extend(reported.iter().map(|member| {
             format!("server {} ({})", member.id, ops::escape_controls(member.role.name()))
         }));
+        for member in reported.iter().filter(|member| member.is_up()) {
+            if let Some(problem) = &member.problem {
+                not_seen.push(format!("server {}: {}", member.id, ops::escape_controls(problem)));
+            }
+        }
         if evidence.has_unknown_members() {
             let advice = "name them all, or one with --servers and an administrator's login";
             not_seen.push(format!("whether the other members serve; {advice}"));

@@ -112,6 +112,7 @@ fn one_address_and_one_login_show_all_three_servers() {
         let output = site.run(script);
         assert_eq!(output.matches(r#""mode":"#).count(), 3, "{script}: {output}");
     }
+    site.shows("./oxkeeper doctor zk1:2181 --seconds 60", &["whether the other members serve"]);
     let refused = site.try_run("./oxkeeper backup --servers zk1:2181 --to other").unwrap_err();
     assert!(refused.contains("access init") && refused.contains("serverAddress"), "{refused}");
     let refused = site.try_run("on 1 events --servers zk2:2181,zk3:2181").unwrap_err();
@@ -139,8 +140,11 @@ fn a_missing_member_is_named_also_without_a_quorum() {
 
 #[test]
 fn a_member_that_hangs_is_named() {
-    let Some(site) = Site::start("", "") else { return };
-    site.run("ox member transfer-leader 1");
+    let Some(site) = Site::start("oxkeeper.tls.dir=certs/@", "--tls-dir certs/client") else {
+        return;
+    };
+    site.run("ox member transfer-leader 3");
+    site.wait_until_all_serve();
     site.run(&format!("kill -STOP {}", site.servers[1].process.id()));
     site.shows("ox top --once", &["its election port does not answer"]);
     let report = site.try_run("ox doctor --seconds 60 --only server-down").unwrap_err();

@@ -4,7 +4,7 @@ use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use admin_types::members::{List, Member};
+use admin_types::members::List;
 use command_line::{Failure, Output, block_on, parse_servers};
 use diagnosis::Target;
 use ops::admin_port::is_client_port;
@@ -17,7 +17,7 @@ pub(crate) struct NamedServers {
     pub admin_port: Option<u16>,
     pub tls: Option<Arc<ClientConfig>>,
     /// The ensemble as the named server sees it, if the login is an administrator's.
-    pub members: Vec<Member>,
+    pub members: List,
     /// Kept for the bundle: its password file may be a pipe.
     pub login: Option<command_line::Target>,
 }
@@ -57,7 +57,7 @@ impl NamedServers {
                 parse_servers(&target.client_port(output).await?.servers)?
             };
             let (learned, members) = if has_pipe {
-                (None, Vec::new())
+                (None, List::default())
             } else {
                 let (admin, members) = tokio::join!(
                     timeout(limit, target.admin_port()),
@@ -77,10 +77,10 @@ impl NamedServers {
     }
 }
 
-async fn members(target: &command_line::Target) -> Option<Vec<Member>> {
+async fn members(target: &command_line::Target) -> Option<List> {
     let client = target.admin().await.ok().filter(|client| is_client_port(&client.urls()[0]))?;
     let list: List = client.get_json("/members", &[]).await.ok()?;
-    (!list.standalone).then_some(list.members)
+    (!list.standalone).then_some(list)
 }
 
 fn load_tls(

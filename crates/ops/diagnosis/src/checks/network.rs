@@ -6,7 +6,7 @@ use admin_types::members::{Member, Role};
 use ops::escape_controls;
 
 use super::joining;
-use crate::evidence::{Evidence, MemberState, PeerPort, Purpose, Reach, Server, serves};
+use crate::evidence::{Evidence, MemberState, PeerPort, Purpose, Reach, Server};
 use crate::finding::{Problem, Severity};
 use crate::shell::{on, probe_port, show_listener};
 
@@ -95,7 +95,7 @@ fn absent(evidence: &Evidence) -> Vec<Problem> {
         let found = Problem::new(Severity::Broken, format!("server {}", member.id), what, next);
         Some(found.fix("Run `oxkeeper doctor` on its host."))
     };
-    let is_absent = |member: &&Member| !serves(member) && member.role != Role::Unknown;
+    let is_absent = |member: &&Member| matches!(member.role, Role::Unreachable | Role::Looking);
     evidence.only_reported().into_iter().filter(is_absent).filter_map(found).collect()
 }
 

@@ -36,6 +36,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use admin_types::members::List;
 use config::{Member, Membership, PeerAddress, ServerId, SystemProperties};
 use net::is_wildcard;
 use storage::DataDirs;
@@ -62,7 +63,6 @@ pub use process::{Process, ServerProcess};
 pub use protection::Protection;
 pub use reachability::{HostName, PeerPort, Purpose, Reach};
 pub use recent_txns::RecentTxns;
-pub(crate) use reported::serves;
 pub use revocation_lists::StaleList;
 pub use server::Server;
 pub use tls_probe::TlsProbe;
@@ -109,7 +109,7 @@ pub struct Evidence {
     /// The TLS ports of configurations that also have a plaintext port.
     pub secure_ports: Vec<SecurePort>,
     /// The members as a named server sees them. Empty if there is a configuration to go by.
-    pub reported: Vec<admin_types::members::Member>,
+    pub reported: List,
     /// The ports between servers.
     pub peer_ports: Vec<PeerPort>,
     /// The members' certificates that fail hostname verification.
@@ -185,7 +185,7 @@ enum Fact {
 impl Evidence {
     /// Runs all probes concurrently. Fails when a configuration cannot be read at all.
     pub fn gather(request: &Request) -> io::Result<Self> {
-        Self::gather_with(request, None, Vec::new())
+        Self::gather_with(request, None, List::default())
     }
 
     /// Gathers the evidence, with the caller's own keys for the TLS ports, and the members that a
@@ -193,10 +193,10 @@ impl Evidence {
     pub fn gather_with(
         request: &Request,
         tls: Option<Arc<ClientConfig>>,
-        mut reported: Vec<admin_types::members::Member>,
+        mut reported: List,
     ) -> io::Result<Self> {
         if request.targets.iter().any(|target| matches!(target, Target::Config(_))) {
-            reported.clear();
+            reported.members.clear();
         }
         let evidence = Evidence { tls, reported, ..Evidence::default() };
         evidence.gather_all(request, request, &SystemProperties::from_process([]))

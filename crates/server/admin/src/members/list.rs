@@ -31,10 +31,11 @@ pub(crate) async fn list(
         let own = move || Ok(to_json(&server, own_survey(&server, Detail::Roles), Detail::Roles));
         return admin.commands.answer(&access, own).await;
     }
-    let ask = |member| forward::report::<List>(&access, member, "/members", None);
+    let others = forward::others(&access);
+    let ask = |member: &i64| forward::report::<List>(&access, *member, "/members", None);
     let (survey, answers) = tokio::join!(
         admin.member_lists.run_blocking(&access, move || survey(&server, Detail::Roles)),
-        join_all(forward::others(&access).into_iter().map(ask)),
+        join_all(others.iter().map(ask)),
     );
     let mut survey = match survey {
         Ok(survey) => survey,
@@ -42,16 +43,27 @@ pub(crate) async fn list(
             return RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, error).into_response();
         }
     };
-    for Member { id, role, zxid, version, .. } in
-        answers.into_iter().flatten().flat_map(|list| list.members)
-    {
-        if let Some(report) =
-            survey.reports.get_mut(&ServerId(id)).filter(|report| report.zxid.is_none())
-        {
-            *report = MemberReport { role, zxid, version, problem: None, counters: None };
+    for (member, answer) in others.into_iter().zip(answers) {
+        if let Some(report) = survey.reports.get_mut(&ServerId(member)) {
+            complete(report, answer);
         }
     }
     json_response(&to_json(&admin.server, survey, Detail::Roles))
+}
+
+/// Adds the answer of a member's election port, if its client port has told nothing.
+fn complete(report: &mut MemberReport, answer: Result<List, RouteError>) {
+    match answer.map(|mut list| list.members.pop()) {
+        _ if report.zxid.is_some() => {}
+        Ok(Some(Member { role, zxid, version, .. })) => {
+            *report = MemberReport { role, zxid, version, problem: None, counters: None };
+        }
+        Err(error) if error.status == StatusCode::BAD_GATEWAY && report.role == Role::Unknown => {
+            report.role = Role::Unreachable;
+            report.problem = Some(error.message());
+        }
+        _ => {}
+    }
 }
 
 pub(crate) fn describe(server: &ServerHandle, detail: Detail) -> Value {
