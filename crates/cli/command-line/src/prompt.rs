@@ -25,11 +25,15 @@ pub fn password(question: &str) -> Result<Option<String>, Failure> {
 }
 
 /// As [`password`], for a command whose standard input has other data.
-pub(crate) fn password_beside_input(question: &str) -> Option<String> {
-    io::stderr().is_terminal().then(|| read_password(question).ok().flatten())?
+pub(crate) fn password_beside_input(question: &str) -> Result<Option<String>, Failure> {
+    if io::stderr().is_terminal() { read_password(question) } else { Ok(None) }
 }
 
 fn read_password(question: &str) -> Result<Option<String>, Failure> {
+    // A process without a controlling terminal has nobody to ask.
+    if cfg!(unix) && std::fs::File::open("/dev/tty").is_err() {
+        return Ok(None);
+    }
     rpassword::prompt_password(format!("{} ", escape_controls(question)))
         .map(Some)
         .map_err(|why| Failure::new(format!("cannot read the password from the terminal: {why}")))

@@ -109,30 +109,30 @@ impl TargetArgs {
                 layers.extend(Contexts::load()?.current()?.map(context));
             }
         }
-        let target = Target::new(&layers, self.session_timeout)?;
-        // A process without a controlling terminal has nobody to ask.
-        Ok(target.with_passwords(|| prompt::password(QUESTION).ok().flatten()))
+        Target::new(&layers, self.session_timeout)?.with_passwords(prompt::password)
     }
 }
 
 impl Target {
     /// Also asks for a missing password if standard input is a pipe. Only for commands that manage
     /// users: elsewhere a script may use `digest:NAME` as a whole identity.
-    #[must_use]
-    pub fn asking_beside_input(self) -> Self {
+    pub fn asking_beside_input(self) -> Result<Self, Failure> {
         if stdin().is_terminal() {
-            return self;
+            return Ok(self);
         }
-        self.with_passwords(|| prompt::password_beside_input(QUESTION))
+        self.with_passwords(prompt::password_beside_input)
     }
 
     /// Without an answer, the name alone is the identity, as in Java.
-    fn with_passwords(mut self, ask: impl Fn() -> Option<String>) -> Self {
+    fn with_passwords(
+        mut self,
+        ask: fn(&str) -> Result<Option<String>, Failure>,
+    ) -> Result<Self, Failure> {
         for login in self.logins.iter_mut().filter(|login| user_without_password(login)) {
-            if let Some(password) = ask().filter(|text| !text.is_empty()) {
+            if let Some(password) = ask(QUESTION)?.filter(|text| !text.is_empty()) {
                 *login += &format!(":{password}");
             }
         }
-        self
+        Ok(self)
     }
 }

@@ -88,6 +88,7 @@ impl Args {
         let target = self.target.resolve()?;
         let (wanted, yes) = match &self.action {
             Action::Init { name, password_stdin, data_dir } => {
+                let target = target.asking_beside_input()?;
                 return init::run(&target, name, *password_stdin, data_dir.as_deref(), output)
                     .await;
             }

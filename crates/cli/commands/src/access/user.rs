@@ -141,7 +141,7 @@ impl Items {
 
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
-        let target = self.target.resolve()?.asking_beside_input();
+        let target = self.target.resolve()?.asking_beside_input()?;
         let ms = |duration: &Option<Duration>| duration.map(|duration| duration.as_millis() as u64);
         let (name, wanted) = match &self.action {
             Action::List => {
