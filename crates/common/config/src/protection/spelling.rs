@@ -6,6 +6,8 @@ use crate::suggest;
 
 /// The one security setting among the properties of the Java platform.
 const JAAS_FILE: &str = "java.security.auth.login.config";
+/// Without their prefix, these may well be flags of another program.
+const COMMON_NAMES: [&str; 3] = ["oxkeeper.console", "oxkeeper.tls.dir", "oxkeeper.tls.mode"];
 
 /// The setting that a key of the file stands for.
 pub fn of_key(key: &str, value: &str) -> Option<&'static KeySpec> {
@@ -29,7 +31,7 @@ pub fn of_flag(name: &str, value: &str) -> Option<&'static KeySpec> {
         keys::by_property(JAAS_FILE)
     } else {
         same_letters(name)
-            .filter(|spec| !spec.name().starts_with("oxkeeper."))
+            .filter(|spec| !COMMON_NAMES.contains(&spec.name()))
             .or_else(|| keys::by_key(name))
     }
 }

@@ -53,6 +53,7 @@ fn a_name_without_effect_is_refused_with_the_right_one() {
         ("enforce.authentication.enabled=true", "enforce.auth.enabled"),
         ("sessionRequireClientSASLAuthentication=true", "sessionRequireClientSASLAuth"),
         ("oxkeeper.console.mode=off", "oxkeeper.console?"),
+        ("-Dadmin.superUserOnly=true", "-Dzookeeper.oxkeeper.admin.superUserOnly"),
         ("zookeeper.console=off", "oxkeeper.console?"),
         ("export audit.enable=true", "audit.enable at the start"),
         ("4lw.commands.whitelist=srvrsslQuorum=true", "sslQuorum at the start"),
