@@ -20,6 +20,8 @@ use crate::system;
 pub(super) const WORDS: [&str; 6] = ["srvr", "mntr", "conf", "hash", "wchs", "envi"];
 /// A Java server closes all connections after each attempt to join, many times a second.
 const RETRIES_MAX: usize = 8;
+/// The first byte of the record with which a TLS port refuses plain text.
+const TLS_ALERT: char = '\u{15}';
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
 const NOT_ALLOWED: &str = "is not executed because it is not in the whitelist";
 
@@ -69,7 +71,10 @@ impl Server {
         if server.reach != Reach::Open {
             return server;
         }
-        let plain = |word: &str| net::ask_word(host, port, word, timeout).map_err(drop);
+        let plain = |word: &str| {
+            let answer = net::ask_word(host, port, word, timeout).ok();
+            answer.filter(|text| !text.starts_with(TLS_ALERT)).ok_or(())
+        };
         let asked = Instant::now();
         let mut is_complete = server.query_all(words, plain);
         // A TLS port closes a plaintext connection at once.

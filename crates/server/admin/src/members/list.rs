@@ -58,7 +58,7 @@ fn complete(report: &mut MemberReport, answer: Result<List, RouteError>) {
         Ok(Some(Member { role, zxid, version, .. })) => {
             *report = MemberReport { role, zxid, version, problem: None, counters: None };
         }
-        Err(error) if error.status == StatusCode::BAD_GATEWAY && report.role == Role::Unknown => {
+        Err(error) if error.status == StatusCode::BAD_GATEWAY => {
             report.role = Role::Unreachable;
             report.problem = Some(error.message());
         }
