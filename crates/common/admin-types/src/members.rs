@@ -39,6 +39,10 @@ pub struct Member {
     pub version: Option<String>,
     /// Why the server could not be asked.
     pub problem: Option<String>,
+    /// It has answered on neither its client port nor its election port. A firewall may be the cause,
+    /// so changes of the server list go by `role` alone.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_silent: bool,
 }
 
 /// What a server is doing at the moment.

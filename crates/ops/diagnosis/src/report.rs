@@ -37,7 +37,7 @@ impl Report {
         looked_at.extend(reported.iter().map(|member| {
             format!("server {} ({})", member.id, ops::escape_controls(member.role.name()))
         }));
-        for member in reported.iter().filter(|member| member.is_up()) {
+        for member in reported.iter().filter(|member| member.is_up() && !member.is_silent) {
             if let Some(problem) = &member.problem {
                 not_seen.push(format!("server {}: {}", member.id, ops::escape_controls(problem)));
             }

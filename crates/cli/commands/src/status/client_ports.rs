@@ -196,6 +196,7 @@ impl Answer {
             lag: None,
             version: state.and_then(|state| state.version.clone()),
             problem: self.problem(),
+            is_silent: false,
         }
     }
 }

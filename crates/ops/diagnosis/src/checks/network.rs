@@ -95,7 +95,9 @@ fn absent(evidence: &Evidence) -> Vec<Problem> {
         let found = Problem::new(Severity::Broken, format!("server {}", member.id), what, next);
         Some(found.fix("Run `oxkeeper doctor` on its host."))
     };
-    let is_absent = |member: &&Member| matches!(member.role, Role::Unreachable | Role::Looking);
+    let is_absent = |member: &&Member| {
+        member.is_silent || matches!(member.role, Role::Unreachable | Role::Looking)
+    };
     evidence.only_reported().into_iter().filter(is_absent).filter_map(found).collect()
 }
 

@@ -84,6 +84,10 @@ impl Server {
         {
             server.responses.clear();
             server.query_all(words, |word| {
+                // Each word takes a handshake. Over a slow link, some answers are better than none.
+                if word != "srvr" && asked.elapsed() >= 2 * timeout {
+                    return Err(());
+                }
                 client_tls.query(host, port, word, timeout).map_err(|why| tls.refusal = Some(why))
             });
             server.tls = Some(tls);

@@ -56,13 +56,10 @@ fn complete(report: &mut MemberReport, answer: Result<List, RouteError>) {
     match answer.map(|mut list| list.members.pop()) {
         _ if report.zxid.is_some() => {}
         Ok(Some(Member { role, zxid, version, .. })) => {
-            *report = MemberReport { role, zxid, version, problem: None, counters: None };
+            *report = MemberReport { role, zxid, version, ..MemberReport::default() };
         }
-        Err(error) if error.status == StatusCode::BAD_GATEWAY => {
-            report.role = Role::Unreachable;
-            report.problem = Some(error.message());
-        }
-        _ => {}
+        Ok(None) => {}
+        Err(error) => report.is_silent = error.status == StatusCode::BAD_GATEWAY,
     }
 }
 
@@ -155,5 +152,6 @@ fn member(id: ServerId, line: Option<&config::Member>, report: &MemberReport) ->
         lag: None,
         version: report.version.clone(),
         problem: report.problem.clone(),
+        is_silent: report.is_silent,
     }
 }

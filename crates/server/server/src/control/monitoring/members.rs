@@ -30,6 +30,7 @@ pub struct Survey {
 }
 
 /// What is known about a server.
+#[derive(Default)]
 pub struct MemberReport {
     pub role: Role,
     pub zxid: Option<Zxid>,
@@ -37,6 +38,8 @@ pub struct MemberReport {
     /// Why the server could not be asked.
     pub problem: Option<String>,
     pub counters: Option<Counters>,
+    /// Its election port has not answered either.
+    pub is_silent: bool,
 }
 
 impl MemberReport {
@@ -107,7 +110,13 @@ fn own_report(server: &ServerHandle, view: Option<&MemberView>, detail: Detail) 
     let zxid = server.tree().last_processed();
     let version = short(&server.version().full());
     let counters = (detail == Detail::Counters).then(|| Counters::read(server));
-    MemberReport { role, zxid: Some(zxid), version: Some(version), problem: None, counters }
+    MemberReport {
+        role,
+        zxid: Some(zxid),
+        version: Some(version),
+        counters,
+        ..MemberReport::default()
+    }
 }
 
 fn short(version: &str) -> String {
@@ -151,13 +160,7 @@ fn ask(
         Ok(text) => parse(&text),
         Err(problem) => {
             let role = if port.is_some() { Role::Unreachable } else { Role::Unknown };
-            MemberReport {
-                role,
-                zxid: None,
-                version: None,
-                problem: Some(problem.to_string()),
-                counters: None,
-            }
+            MemberReport { role, problem: Some(problem.to_string()), ..MemberReport::default() }
         }
     };
     // What the quorum connections show counts when the client port tells nothing.
@@ -188,7 +191,7 @@ fn parse(text: &str) -> MemberReport {
         role,
         zxid: srvr.zxid().map(Zxid),
         version: srvr.version().map(short),
-        problem: None,
         counters: Counters::parse(text),
+        ..MemberReport::default()
     }
 }
