@@ -42,6 +42,9 @@ impl Report {
                 not_seen.push(format!("server {}: {}", member.id, ops::escape_controls(problem)));
             }
         }
+        for server in evidence.servers.iter().filter(|server| server.is_cut_short) {
+            not_seen.push(format!("some reports of {}; raise --seconds", server.address()));
+        }
         if evidence.has_unknown_members() {
             let advice = "name them all, or one with --servers and an administrator's login";
             not_seen.push(format!("whether the other members serve; {advice}"));

@@ -146,6 +146,7 @@ fn a_member_that_hangs_is_named() {
     site.run("ox member transfer-leader 3");
     site.wait_until_all_serve();
     site.run(&format!("kill -STOP {}", site.servers[1].process.id()));
+    site.shows("ox status", &["unreachable", "0 more may fail"]);
     site.shows("ox top --once", &["its election port does not answer"]);
     let report = site.try_run("ox doctor --seconds 60 --only server-down").unwrap_err();
     assert!(report.contains("does not answer the named server"), "{report}");

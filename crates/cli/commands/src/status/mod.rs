@@ -69,7 +69,13 @@ impl Args {
 async fn list_of(target: &Target, output: Output) -> Result<List, Failure> {
     let from_admin = async {
         let admin = target.admin().await?.or_by_address();
-        Ok::<List, Failure>(admin.get_json("/members", &[]).await?)
+        let mut list: List = admin.get_json("/members", &[]).await?;
+        for member in &mut list.members {
+            if member.is_silent && member.role == Role::Unknown {
+                member.role = Role::Unreachable;
+            }
+        }
+        Ok::<List, Failure>(list)
     };
     // By default, another program may have the admin port.
     let asked = if target.is_default() { Err(Failure::new("")) } else { from_admin.await };

@@ -158,7 +158,9 @@ pub(super) fn overloaded(evidence: &Evidence) -> Vec<Problem> {
 /// Without `mntr` several checks have no data.
 pub(super) fn mntr_disabled(evidence: &Evidence) -> Vec<Problem> {
     const KEY: &str = "4lw.commands.whitelist";
-    let is_off = |server: &&Server| server.is_serving() && !server.responses.contains_key("mntr");
+    let is_off = |server: &&Server| {
+        server.is_serving() && !server.is_cut_short && !server.responses.contains_key("mntr")
+    };
     let off: Vec<&Server> = evidence.servers.iter().filter(is_off).collect();
     let Some(first) = off.first() else { return Vec::new() };
     let names: Vec<String> = off.iter().map(|server| server.address()).collect();

@@ -28,6 +28,8 @@ const NOT_ALLOWED: &str = "is not executed because it is not in the whitelist";
 /// A server, as probed on its client port and its admin port.
 #[derive(Debug)]
 pub struct Server {
+    /// Whether some words were left out for lack of time.
+    pub is_cut_short: bool,
     /// Name or address.
     pub host: String,
     /// A key that is equal for all names of one machine.
@@ -83,14 +85,17 @@ impl Server {
             && let Some(mut tls) = TlsProbe::probe(host, port, timeout)
         {
             server.responses.clear();
+            let mut is_cut_short = false;
             server.query_all(words, |word| {
                 // Each word takes a handshake. Over a slow link, some answers are better than none.
                 if word != "srvr" && asked.elapsed() >= 2 * timeout {
+                    is_cut_short = true;
                     return Err(());
                 }
                 client_tls.query(host, port, word, timeout).map_err(|why| tls.refusal = Some(why))
             });
             server.tls = Some(tls);
+            server.is_cut_short = is_cut_short;
         }
         for _ in 0..RETRIES_MAX {
             if is_complete || server.tls.is_some() || asked.elapsed() >= timeout {
@@ -151,6 +156,7 @@ impl Server {
             clock_ahead_ms: None,
             wait_reason: None,
             other_program: None,
+            is_cut_short: false,
         }
     }
 
