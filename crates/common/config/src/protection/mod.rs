@@ -11,7 +11,7 @@ use self::table::{Kind, meant_level};
 use self::written::Line;
 pub use self::written::Written;
 use crate::keys::{self, KeySpec, Status, Style};
-use crate::{Error, sections, suggest, values};
+use crate::{Error, Origin, sections, suggest, values};
 
 /// Adds all mistakes to the result of loading, so that one attempt shows them.
 pub fn check<T>(written: &Written, loaded: Result<T, Error>) -> Result<T, Error> {
@@ -33,11 +33,13 @@ pub fn mistakes(written: &Written) -> Vec<Error> {
             Some(spec) => bad_value(line, spec),
             None => unread_name(line, written),
         };
-        own.or_else(|| setting_in_value(line, written))
+        own.or_else(|| setting_inside(&line.value, &line.origin, written))
     };
     // These begin a comment in other formats, and have that effect here too.
     let is_meant = |line: &&Line| !line.name.starts_with([';', '/']);
-    written.lines().iter().filter(is_meant).filter_map(mistake).collect()
+    let in_lines = written.lines().iter().filter(is_meant).filter_map(mistake);
+    let words = written.other_words().iter();
+    in_lines.chain(words.filter_map(|(word, at)| setting_inside(word, at, written))).collect()
 }
 
 /// Whether loading itself refuses a bad value.
@@ -133,20 +135,23 @@ fn mistyped_provider(value: &str) -> Option<String> {
     (!classes.contains(&value)).then(|| meant.to_owned())
 }
 
-/// A setting that has become part of a value, as after `export` or a missing line break.
-fn setting_in_value(line: &Line, written: &Written) -> Option<Error> {
-    let text = line.value.split('#').next().filter(|_| line.is_in_file())?;
-    text.split('=').zip(text.split('=').skip(1)).find_map(|(before, after)| {
+/// A setting that has become part of other text, as after `export`, a missing line break or blank,
+/// or a damaged `-D`.
+fn setting_inside(text: &str, origin: &Origin, written: &Written) -> Option<Error> {
+    let parts = text.split('#').next()?.split(['=', ':']);
+    parts.clone().zip(parts.skip(1)).find_map(|(before, after)| {
         let inner = Line {
             name: example_name(spelling::at_end(before)?.name()),
             value: after.split_whitespace().next()?.to_owned(),
-            origin: line.origin.clone(),
+            origin: origin.clone(),
             spec: None,
             is_bare: false,
         };
         let right = right_name(&inner, written)?;
         let meant = if right == inner.name {
             format!("{right} at the start of its own line")
+        } else if right.starts_with("-D") && !inner.is_in_file() {
+            format!("{right}, after a blank and with a plain hyphen")
         } else {
             right
         };

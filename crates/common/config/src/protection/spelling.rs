@@ -15,7 +15,10 @@ pub fn of_key(key: &str, value: &str) -> Option<&'static KeySpec> {
     let key = after_prefix(key, "zookeeper").unwrap_or(key);
     let is_likely = |name: &&str| Kind::of(name).is_some() || suggest::is_slip(key, name);
     same_letters(key)
-        .or_else(|| keys::all().find(|spec| has_same_words(key, spec.name())))
+        .or_else(|| {
+            let alike = keys::all().filter(|spec| has_same_words(key, spec.name()));
+            alike.min_by_key(|spec| words(spec.name()).len())
+        })
         .or_else(|| suggest::key(key).filter(is_likely).and_then(keys::by_key))
         .or_else(|| longer_or_shorter(key, value))
 }
@@ -23,11 +26,15 @@ pub fn of_key(key: &str, value: &str) -> Option<&'static KeySpec> {
 /// The setting that a `-D` flag stands for. One without our prefixes may be another program's, so
 /// resembling a setting is not enough.
 pub fn of_flag(name: &str, value: &str) -> Option<&'static KeySpec> {
+    let name = name.strip_prefix("org.apache.").unwrap_or(name);
     let has_prefix =
         |prefix: &&str| name.starts_with(prefix) || after_prefix(name, prefix).is_some();
     if ["zookeeper", "oxkeeper"].iter().any(has_prefix) || name.starts_with("zk.") {
         of_key(name, value)
-    } else if suggest::is_slip(name, JAAS_FILE) {
+    } else if suggest::is_slip(name, JAAS_FILE)
+        || name.starts_with(JAAS_FILE)
+        || has_same_words(name, JAAS_FILE)
+    {
         keys::by_property(JAAS_FILE)
     } else {
         same_letters(name)
@@ -80,7 +87,7 @@ fn letters(name: &str) -> String {
     name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect()
 }
 
-/// Whether `key` has the words of `name` in any order. One may be missing, and "enable" added.
+/// Whether `key` has most words of `name`, in any order, and no other but "enable".
 fn has_same_words(key: &str, name: &str) -> bool {
     let mut missing = words(name);
     let mut found = 0;
@@ -94,19 +101,19 @@ fn has_same_words(key: &str, name: &str) -> bool {
             None => return false,
         }
     }
-    found >= 2 && missing.len() <= 1
+    found >= 2 && found > missing.len()
 }
 
 /// Splits at punctuation, and where a capital follows a small letter.
 fn words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
-    for letter in name.chars() {
+    for letter in name.replace("SASL", "Sasl").chars() {
         if letter.is_ascii_uppercase() && spaced.ends_with(|c: char| c.is_ascii_lowercase()) {
             spaced.push('.');
         }
         spaced.push(letter);
     }
-    let spaced =
-        spaced.to_ascii_lowercase().replace("enabled", "enable").replace("authentication", "auth");
+    let spaced = spaced.to_ascii_lowercase().replace("authentication", "auth");
+    let spaced = spaced.replace("enabled", "enable").replace("required", "require");
     spaced.split(['.', '_', '-']).map(str::to_owned).collect()
 }

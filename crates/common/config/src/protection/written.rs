@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::keys::{self, KeySpec};
-use crate::{Config, Origin, Properties, SystemProperties, values};
+use crate::{Config, Note, Origin, Properties, SystemProperties, values};
 
 /// A line of the file, or a flag.
 pub struct Line {
@@ -20,6 +20,8 @@ pub struct Line {
 /// What the operator has written, without the flags that the file overrides.
 pub struct Written {
     lines: Vec<Line>,
+    /// The JVM options that are not `-D` flags.
+    other_words: Vec<(String, Origin)>,
     /// The defaults that follow from other settings, by their keys.
     implied: Vec<(&'static str, String)>,
 }
@@ -55,7 +57,18 @@ impl Written {
                 });
             }
         }
-        Written { lines, implied: loaded.map(implied).unwrap_or_default() }
+        let other_words = flags.ignored().iter().filter_map(|note| match note {
+            Note::JvmOnly { flag, origin } if !flag.starts_with("-D") => {
+                Some((flag.clone(), origin.clone()))
+            }
+            _ => None,
+        });
+        let implied = loaded.map(implied).unwrap_or_default();
+        Written { lines, other_words: other_words.collect(), implied }
+    }
+
+    pub fn other_words(&self) -> &[(String, Origin)] {
+        &self.other_words
     }
 
     pub fn lines(&self) -> &[Line] {

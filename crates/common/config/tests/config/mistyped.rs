@@ -33,6 +33,13 @@ fn a_name_without_effect_is_refused_with_the_right_one() {
     for (line, meant) in [
         ("sessionRequireClientSaslAuth=true", "sessionRequireClientSASLAuth"),
         ("requireClientSASLAuth=yes", "sessionRequireClientSASLAuth"),
+        ("sessionRequireSASL=true", "sessionRequireClientSASLAuth"),
+        ("requireClientSASL=true", "sessionRequireClientSASLAuth"),
+        ("sessionRequiredClientSaslAuthentication=true", "sessionRequireClientSASLAuth"),
+        ("- sessionRequireClientSASLAuth: true", "sessionRequireClientSASLAuth at the start"),
+        ("-Dorg.apache.zookeeper.audit.enable=true", "-Dzookeeper.audit.enable"),
+        ("-Djava.security.login.config=/jaas", "-Djava.security.auth.login.config"),
+        ("-Djava.security.auth.login.config.file=/jaas", "-Djava.security.auth.login.config"),
         ("enforce.auth.enable=true", "enforce.auth.enabled"),
         ("oxkeeper.tls.directory=/tls", "oxkeeper.tls.dir"),
         ("oxkeeper.tls.certificates=/tls", "oxkeeper.tls.dir"),
@@ -77,6 +84,18 @@ fn a_name_without_effect_is_refused_with_the_right_one() {
 }
 
 #[test]
+fn a_damaged_flag_is_refused() {
+    let setting = "zookeeper.sessionRequireClientSASLAuth=true";
+    let others = ["-Xmx1g-D", "-Dfile.encoding=UTF-8-D", "-Dzookeeper.snapCount=9-D"];
+    for start in ["", "D", "\u{2013}D", "--D", "-d"].into_iter().chain(others) {
+        let flag = format!("{start}{setting}");
+        let error = Server::new().load_with(&[&flag]).expect_err(&flag).to_string();
+        assert!(error.contains("Did you mean -Dzookeeper.sessionRequireClient"), "{error}");
+    }
+    loaded(Server::new().load_with(&[&format!("-D{setting}"), &format!("-d{setting}")]));
+}
+
+#[test]
 fn what_guides_recommend_and_costs_no_protection_starts() {
     let lines = [
         "dataDir=%",
@@ -117,6 +136,9 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
         "-Doxkeeper.diagnose=false",
         "-Doxkeeper.jps=false",
         "-Dconsole=plain",
+        "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=*:8000",
+        "-Xlog:gc*:file=/log/gc.log:time,tags:filecount=10",
+        "-Djava.security.egd=file:/dev/./urandom",
         "-Dcom.sun.management.jmxremote.ssl.enabled.protocols=TLSv1.2",
         "-Dhttps.protocols=TLSv1.2",
     ];
