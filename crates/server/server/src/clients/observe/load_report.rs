@@ -104,6 +104,8 @@ fn add_load(report: &mut Report, shared: &Shared, clients: &Clients, query: &Que
     let first_second = (now_ms / 1000 - i64::from(query.window_s)).max(0);
     report.window_seconds = (now_ms - first_second * 1000).max(1) as f64 / 1000.0;
     let load = &mut report.load;
+    // Only a path lacks these figures; an idle server has 0.
+    load.total = Figures { connections: Some(0), ephemerals: Some(0), ..Figures::default() };
     add_connections(load, shared, &connected, server);
     add_watched_paths(load, shared);
     // The newest first, because a session's first row gives its address and identities.
