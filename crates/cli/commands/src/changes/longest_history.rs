@@ -1,10 +1,22 @@
 //! Finds the member whose change feed reaches back furthest.
 
+use std::time::Duration;
+
 use client::Zxid;
 use command_line::Output;
 use futures_util::future::join_all;
 use ops::admin_port::{AdminClient, Error, Method, Url, server_name};
 use ops::said_once;
+
+/// How often a member that lags behind the named one is asked again, and after which pause.
+const CATCH_UP_ATTEMPTS: usize = 10;
+const CATCH_UP_PAUSE: Duration = Duration::from_millis(100);
+
+/// A member has the changes after `start`, up to `applied`.
+struct Span {
+    start: Zxid,
+    applied: Zxid,
+}
 
 /// A new ensemble begins at 0, or at the start of its first epoch.
 pub(super) fn is_beginning(position: &str) -> bool {
@@ -12,7 +24,7 @@ pub(super) fn is_beginning(position: &str) -> bool {
 }
 
 /// The member with the longest history, if that is longer than the one of `server`, which begins
-/// after `start`.
+/// after `start`. It must have applied as much, or its history would lack the latest changes.
 pub(super) async fn longer_than(
     client: &AdminClient,
     server: &Url,
@@ -21,14 +33,15 @@ pub(super) async fn longer_than(
 ) -> Option<Url> {
     let mut oldest = Zxid::parse(start).filter(|_| !is_beginning(start))?;
     let others = client.other_members(server).await;
-    let starts = join_all(others.iter().map(|member| start_of(client, member))).await;
+    let own = Span { start: oldest, applied: span_of(client, server).await.ok()?.applied };
+    let starts = join_all(others.iter().map(|member| start_of(client, member, &own))).await;
     let mut chosen = None;
     let mut missing = Vec::new();
     for (member, start) in others.into_iter().zip(starts) {
         match start {
             Ok(start) if start < oldest => (chosen, oldest) = (Some(member), start),
             Ok(_) => {}
-            Err(error) => missing.push((server_name(&member), error.cause())),
+            Err(cause) => missing.push((server_name(&member), cause)),
         }
     }
     if !missing.is_empty() && !is_beginning(&oldest.to_string()) {
@@ -37,9 +50,25 @@ pub(super) async fn longer_than(
     chosen
 }
 
-async fn start_of(client: &AdminClient, member: &Url) -> Result<Zxid, Error> {
+/// Where the history of `member` begins. If that is before `own`, it has caught up with it too.
+async fn start_of(client: &AdminClient, member: &Url, own: &Span) -> Result<Zxid, String> {
+    for _ in 0..CATCH_UP_ATTEMPTS {
+        let span = span_of(client, member).await.map_err(|error| error.cause())?;
+        if span.start >= own.start || span.applied >= own.applied {
+            return Ok(span.start);
+        }
+        tokio::time::sleep(CATCH_UP_PAUSE).await;
+    }
+    Err("its data is behind".to_owned())
+}
+
+async fn span_of(client: &AdminClient, member: &Url) -> Result<Span, Error> {
     let route = "/changes?path=/zookeeper&since=oldest&follow=false";
     let response = AdminClient::send(member, client.request(Method::GET, member, route)).await?;
-    let start = response.headers().get("oxkeeper-since").and_then(|value| value.to_str().ok());
-    start.and_then(Zxid::parse).ok_or_else(|| Error::malformed(member, &"it is not a change feed"))
+    let zxid = |header: &str| {
+        let text = response.headers().get(header).and_then(|value| value.to_str().ok());
+        text.and_then(Zxid::parse)
+            .ok_or_else(|| Error::malformed(member, &"it is not a change feed"))
+    };
+    Ok(Span { start: zxid("oxkeeper-since")?, applied: zxid("oxkeeper-until")? })
 }
