@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use client::{Options, Server, Session};
 use futures_util::future::join_all;
-use net::Ports;
+use net::{Ports, Srvr};
 use ops::Failure;
 use ops::probe::ServerState;
 use recipes::ClientSource;
@@ -124,9 +124,8 @@ impl ClientPort {
 
     /// Asks a server for its ports and its process; `None` if it does not tell them.
     pub async fn ask_ports(&self, server: &Server) -> Result<Option<Ports>, AskError> {
-        let word = format!("srvr{}", String::from_utf8_lossy(Ports::ARGUMENT));
         let began = Instant::now();
-        match self.ask(server, &word).await {
+        match self.ask(server, &ports_word()).await {
             Ok(answer) => Ok(Ports::parse(&answer)),
             // Java may reset a connection that has unread bytes.
             Err(_) if began.elapsed() < ASK_TIMEOUT && self.ask(server, "srvr").await.is_ok() => {
@@ -134,6 +133,12 @@ impl ClientPort {
             }
             Err(problem) => Err(problem),
         }
+    }
+
+    /// As [`ClientPort::ask_ports`], for a server that serves clients.
+    pub(crate) async fn ports_if_serving(&self, server: &Server) -> Option<Ports> {
+        let answer = self.ask(server, &ports_word()).await.ok()?;
+        Srvr(&answer).mode().and(Ports::parse(&answer))
     }
 
     /// The cause and the next step, if the servers that answer differ from this side in their use of TLS.
@@ -159,4 +164,8 @@ impl ClientPort {
             ""
         }
     }
+}
+
+fn ports_word() -> String {
+    format!("srvr{}", String::from_utf8_lossy(Ports::ARGUMENT))
 }

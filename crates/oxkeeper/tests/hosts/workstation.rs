@@ -112,6 +112,10 @@ fn one_address_and_one_login_show_all_three_servers() {
         let output = site.run(script);
         assert_eq!(output.matches(r#""mode":"#).count(), 3, "{script}: {output}");
     }
+    let top: serde_json::Value = serde_json::from_str(&site.run("ox top --once --json")).unwrap();
+    for server in top["servers"].as_array().unwrap() {
+        assert!(server["total"]["connections"].is_u64(), "{server}");
+    }
     site.shows("./oxkeeper doctor zk1:2181 --seconds 60", &["whether the other members serve"]);
     let refused = site.try_run("./oxkeeper backup --servers zk1:2181 --to other").unwrap_err();
     assert!(refused.contains("access init") && refused.contains("serverAddress"), "{refused}");
@@ -168,6 +172,20 @@ fn a_member_with_a_new_disk_gives_the_history_of_the_others() {
 }
 
 #[test]
+fn a_member_that_lags_does_not_answer_for_a_history() {
+    let settings = "snapCount=100 oxkeeper.heartbeatTimeoutMs=8000";
+    let Some(mut site) = Site::start(settings, "") else { return };
+    site.run("ox member transfer-leader 3; ox create -p /app/key first; ox create /busy");
+    site.run("seq 700 | sed 's|^|set /busy |' | ox cli");
+    site.servers[0].stop();
+    site.run("rm -r data1/version-2");
+    site.servers[0] = site.launch(1);
+    site.wait_until_all_serve();
+    site.run("ip -n zk3 route add blackhole 10.0.0.2/32; ox set /app/key second");
+    site.shows("ox history /app/key", &["+first", "+second"]);
+}
+
+#[test]
 fn two_addresses_must_be_of_one_ensemble() {
     let Some(site) = Site::start("admin.serverAddress=0.0.0.0", "") else { return };
     site.run("OXKEEPER_SERVERS=zk2:2181 on 1 create /a --admin zk3:8080");
@@ -183,5 +201,10 @@ fn two_addresses_must_be_of_one_ensemble() {
             let refused = site.try_run(&script).unwrap_err();
             assert!(refused.contains("different ensembles"), "{script}: {refused}");
         }
+    }
+    for command in ["status", "top --once", "events", "role list", "limit list"] {
+        let script = format!("./oxkeeper {command} --servers localhost,zk1");
+        // The comparison waits only briefly for each server.
+        eventually(|| site.try_run(&script).is_err_and(|why| why.contains("different ensembles")));
     }
 }

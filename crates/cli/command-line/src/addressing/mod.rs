@@ -278,7 +278,7 @@ impl Target {
             Some(admin) => self.admin_urls(admin).await?,
             None => match self.learn_admin(wanted).await {
                 Ok(client) => return Ok(client),
-                Err(failure) => self.usable_later_admin().await.ok_or(failure)?,
+                Err(failure) => self.usable_later_admin(&failure).await.ok_or(failure)?,
             },
         };
         Ok(self.logged_in().open(urls)?)

@@ -91,15 +91,8 @@ impl Target {
         if found.is_empty() {
             return Err(explain(&problems));
         }
-        let is_foreign = |ports: &Ports| {
-            found.iter().any(|(_, other)| other.is_of_same_ensemble(ports) == Some(false))
-        };
-        if found.iter().any(|(_, ports)| is_foreign(ports)) {
-            let servers = self.name();
-            let text = format!("{servers} are of different ensembles; name those of one");
-            return Err(Failure::invalid(text));
-        }
-        let mut urls = Vec::from_iter(found.into_iter().map(|(url, _)| url));
+        let (mut urls, ports): (Vec<Url>, Vec<Ports>) = found.into_iter().unzip();
+        self.require_one_ensemble(&ports)?;
         if wanted == Wanted::AlsoSpares && urls.iter().any(is_client_port) {
             for (server, _) in problems.iter().filter(|(_, problem)| problem.may_pass()) {
                 urls.push(client_port_url(server, &options)?);

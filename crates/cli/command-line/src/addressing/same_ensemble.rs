@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use net::Ports;
-use ops::Failure;
 use ops::admin_port::Url;
+use ops::{Failure, FailureKind};
 use tokio::time::timeout;
 
-use super::{Address, Source, Target, parse_servers};
+use super::{Address, BRIEF_COMPARISON, Source, Target, parse_servers};
 use crate::client_port::ASK_TIMEOUT;
 
 /// An admin port, and whether it is of the servers' ensemble; `None` if that cannot be told.
@@ -40,6 +40,41 @@ impl Target {
         )))
     }
 
+    /// Refuses a list of servers that names two ensembles. It is for the commands that report on an
+    /// ensemble or administer it through sessions; the others take any server, as Java's client does.
+    ///
+    /// A member with foreign data does not serve, and is left for `status` and `events` to show.
+    pub async fn refuse_mixed_servers(&self) -> Result<(), Failure> {
+        let Some(named) = &self.servers else { return Ok(()) };
+        let servers = parse_servers(&named.text)?;
+        if servers.len() < 2 || self.reads_tls_pipe() {
+            return Ok(());
+        }
+        let port = self.client_port_at(&named.text, self.has_tls_files())?;
+        let ask = async |server| {
+            let asking =
+                async { self.port_to_ask(&port, server).await.ports_if_serving(server).await };
+            timeout(BRIEF_COMPARISON, asking).await.ok()?
+        };
+        let ports = Vec::from_iter(join_all(servers.iter().map(ask)).await.into_iter().flatten());
+        // Reports can show standalone servers side by side.
+        if ports.iter().all(|ports| ports.id.is_none()) {
+            return Ok(());
+        }
+        self.require_one_ensemble(&ports)
+    }
+
+    /// `ports` are the answers of the named servers.
+    pub(super) fn require_one_ensemble(&self, ports: &[Ports]) -> Result<(), Failure> {
+        let is_foreign =
+            |one: &Ports| ports.iter().any(|other| other.is_of_same_ensemble(one) == Some(false));
+        if ports.iter().any(is_foreign) {
+            let text = format!("{} are of different ensembles; name those of one", self.name());
+            return Err(Failure::invalid(text));
+        }
+        Ok(())
+    }
+
     /// Refuses the servers of a later source, unless they show to be of the ensemble of `admin`.
     pub(super) async fn require_same_ensemble(&self, admin: &Address) -> Result<(), Failure> {
         if self.compare(admin, ASK_TIMEOUT).await.iter().any(|admin| admin.is_same == Some(true)) {
@@ -54,10 +89,12 @@ impl Target {
     }
 
     /// The admin ports of a later source that are of the servers' ensemble, if there are any.
-    pub(super) async fn usable_later_admin(&self) -> Option<Vec<Url>> {
+    /// `failure` is why the servers themselves have led to no routes.
+    pub(super) async fn usable_later_admin(&self, failure: &Failure) -> Option<Vec<Url>> {
         let mut compared = self.compare(self.later_admin.as_ref()?, ASK_TIMEOUT).await;
         // Of the two default ports, a server may use only one.
-        compared.retain(|admin| admin.is_same.unwrap_or(self.is_default()));
+        let may_be_alone = self.is_default() && failure.kind == Some(FailureKind::Unreachable);
+        compared.retain(|admin| admin.is_same.unwrap_or(may_be_alone));
         (!compared.is_empty()).then(|| compared.into_iter().map(|admin| admin.url).collect())
     }
 

@@ -63,6 +63,7 @@ impl Args {
             }
             Action::List => None,
         };
+        target.refuse_mixed_servers().await?;
         let connection =
             target.client_port(output).await?.without_chroot().open_for_administration(output)?;
         let done = self.execute(&connection, tenant, output).await;
