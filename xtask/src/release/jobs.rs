@@ -129,6 +129,7 @@ fn model() -> Job {
         .reads("crates/test/model")
         .figure("States of the repair model", r"repair model: (\d+) states")
         .figure("States of the session model", r"session model: (\d+) states")
+        .figure("States of the early commit model", r"early commit model: (\d+) states")
         .figure("States of the health model", r"health model: (\d+) states")
 }
 

@@ -61,6 +61,12 @@ pub enum Defect {
     EventMissed = 43,
     /// A server keeps a connection whose session has moved.
     MoveIgnored = 44,
+    /// A follower commits early, and answers, before the leader's log is durable.
+    EarlyCommitUnlogged = 45,
+    /// A leader synchronizes a learner without regard to what that one has committed early.
+    EarlyCommitTruncated = 46,
+    /// A read barrier misses what a follower has committed early.
+    EarlyCommitUnread = 47,
 }
 
 impl Defect {
@@ -68,7 +74,7 @@ impl Defect {
     pub const ENABLED: bool = cfg!(feature = "planted");
 
     /// All of them.
-    pub const ALL: [Defect; 19] = [
+    pub const ALL: [Defect; 22] = [
         Defect::NewLeaderAckedEarly,
         Defect::EpochBeforeHistory,
         Defect::ProposalAckedEarly,
@@ -88,6 +94,9 @@ impl Defect {
         Defect::ForwardedTwice,
         Defect::EventMissed,
         Defect::MoveIgnored,
+        Defect::EarlyCommitUnlogged,
+        Defect::EarlyCommitTruncated,
+        Defect::EarlyCommitUnread,
     ];
 
     /// Puts it in, instead of the one before.

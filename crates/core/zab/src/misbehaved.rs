@@ -36,6 +36,14 @@ pub enum PeerMisbehaved {
         /// The zxid received.
         got: Zxid,
     },
+    /// A LOGGED packet for something that was not proposed.
+    #[error("LOGGED up to {got}, but the last proposal is {last}")]
+    LoggedUnknownZxid {
+        /// The zxid of the last proposal.
+        last: Zxid,
+        /// The zxid in the packet.
+        got: Zxid,
+    },
     /// A TRUNC that would leave a hole in the log.
     #[error("TRUNC to {got}, but the log here ends at {last}")]
     TruncBeyondLog {

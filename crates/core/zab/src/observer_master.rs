@@ -3,7 +3,7 @@
 //! Observers are synchronized as by a leader, and then receive the commits. Their requests are
 //! forwarded to the leader as the follower's own, and the results come back in the broadcast.
 //!
-//! Invariant: an observer is sent only what this server's leader has committed.
+//! Invariant: an observer is sent only what is committed.
 //!
 //! Source: `ObserverMaster`, `LearnerHandler`.
 
@@ -97,7 +97,7 @@ impl ObserverMaster {
         self.proposed.push_back(txn);
     }
 
-    /// The leader has committed everything up to `upto`. `designated_leader` is set if that
+    /// Everything up to `upto` is committed. `designated_leader` is set if that
     /// activates a configuration.
     pub fn commit(
         &mut self,
@@ -315,6 +315,7 @@ impl ObserverMaster {
             supports_read_barrier: true,
             upstream: self.upstream,
             has_access_control: true,
+            supports_early_commit: false,
             history: theirs.history.map(|end| history.join_point(end.zxid)),
         });
         self.send_packet(observer, FromLeader::LeaderInfo { epoch, protocol_version, extension });

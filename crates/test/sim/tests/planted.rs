@@ -104,6 +104,16 @@ fn an_event_that_a_kept_client_misses() {
 }
 
 #[test]
+fn an_answer_before_the_log_of_the_leader_is_durable() {
+    is_found(Defect::EarlyCommitUnlogged);
+}
+
+#[test]
+fn a_linearizable_read_that_misses_an_early_commit() {
+    is_found(Defect::EarlyCommitUnread);
+}
+
+#[test]
 fn a_failing_seed_is_made_smaller() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     Defect::WriterNotFenced.plant();

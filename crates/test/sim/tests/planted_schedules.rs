@@ -7,7 +7,7 @@ use std::sync::PoisonError;
 
 use sim::Defect;
 
-const BUGS: [(Defect, &[&str]); 16] = [
+const BUGS: [(Defect, &[&str]); 19] = [
     (Defect::NewLeaderAckedEarly, &["zk3911", "zk4646"]),
     (Defect::EpochBeforeHistory, &["zk4643", "zk4785"]),
     (Defect::WriterNotFenced, &["zk4712"]),
@@ -22,6 +22,12 @@ const BUGS: [(Defect, &[&str]); 16] = [
     (Defect::ForwardedTwice, &["keep_killed"]),
     (Defect::EventMissed, &["keep_killed"]),
     (Defect::MoveIgnored, &["keep_moved_to_leader"]),
+    (Defect::EarlyCommitUnlogged, &["early_commit_unlogged"]),
+    (
+        Defect::EarlyCommitTruncated,
+        &["early_commit_lost_ack", "early_commit_observer", "early_commit_wiped"],
+    ),
+    (Defect::EarlyCommitUnread, &["early_commit_reads"]),
     (Defect::SyncUnconfirmed, &["zk1675"]),
     (
         Defect::ReadBarrierUnconfirmed,

@@ -111,6 +111,15 @@ schedules! {
     diverged_leader_snapshot
     diverged_no_snapshot
     diverged_tie
+    early_commit_answers
+    early_commit_five
+    early_commit_java
+    early_commit_lost_ack
+    early_commit_observer
+    early_commit_reads
+    early_commit_reconfig
+    early_commit_unlogged
+    early_commit_wiped
     empty_first_start
     empty_majority
     empty_needs_all_voters

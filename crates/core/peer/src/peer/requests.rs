@@ -550,7 +550,7 @@ impl Peer {
     /// Takes the leader's answer to the oldest forwarded sync.
     pub(super) fn sync_answered(&mut self) {
         let learner = self.ensemble().member.learner();
-        let committed = learner.map_or(Zxid::ZERO, |(learner, _)| learner.leader_committed());
+        let committed = learner.map_or(Zxid::ZERO, |(learner, _)| learner.committed());
         // An observer need not wait for this server's tree: it has been sent all that is committed.
         if let Some(SyncOrigin::Observer(observer)) =
             self.expect_learning().sync_answered(committed)

@@ -339,8 +339,7 @@ impl Peer {
         self.pipeline.clear();
         let ensemble = self.ensemble_mut();
         ensemble.history.install_staged(zxid, origin);
-        let committed =
-            ensemble.member.learner().map_or(upto, |(learner, _)| learner.leader_committed());
+        let committed = ensemble.member.learner().map_or(upto, |(learner, _)| learner.committed());
         StorageCommand::Install { zxid, upto, committed, origin }
     }
 

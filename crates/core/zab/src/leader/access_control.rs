@@ -30,8 +30,4 @@ impl Leader {
             self.end_if_quorum_lost(now_ms);
         }
     }
-
-    fn identities(&self) -> impl Iterator<Item = Identity> {
-        self.peers.values().filter_map(|peer| peer.identity)
-    }
 }

@@ -26,6 +26,7 @@ impl Leader {
             self.propose_to(now_ms, learner, txn.clone());
         }
         self.grow_backlogs(txn.record.len());
+        planted!(EarlyCommitUnlogged => self.announce_logged(txn.zxid));
     }
 
     /// Sends a follower the proposals after `after`. Observers receive them once they are
@@ -73,10 +74,11 @@ impl Leader {
         if self.phase == Phase::Broadcasting {
             self.record_ack(self.me, upto);
             self.try_commit(now_ms);
+            self.announce_logged(upto);
         }
     }
 
-    fn record_ack(&mut self, server: ServerId, upto: Zxid) {
+    pub(super) fn record_ack(&mut self, server: ServerId, upto: Zxid) {
         assert!(upto <= self.proposed, "an ACK names a proposal that was made");
         let acked = self.acked.entry(server).or_insert(upto);
         *acked = (*acked).max(upto);

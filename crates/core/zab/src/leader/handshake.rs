@@ -145,6 +145,7 @@ impl Leader {
                 has_access_control: true,
             },
             has_access_control: true,
+            supports_early_commit: true,
             history: peer.join_point,
         });
         let epoch = self.epoch;
@@ -173,7 +174,7 @@ impl Leader {
         }
         peer.stage = Stage::Promised { last: known, counts };
         if self.phase != Phase::Agreeing {
-            return self.synchronize(now_ms, learner, known, history);
+            return self.synchronize_when_committed(now_ms, learner, known, history);
         }
         let voter = peer.counted_as().filter(|server| self.quorums.is_voter(*server));
         if let (Some(current), Some(server)) = (current, voter) {

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 
 use super::Closed;
 use super::coalesce::coalesce_acks;
-use super::peer::{Peer, Stage};
+use super::peer::{Identity, Peer, Stage};
 use super::read_barrier::ReadBarrier;
 use super::snapshots::Doubts;
 use super::transfer::Handoff;
@@ -64,9 +64,12 @@ pub struct Leader {
     pub(super) proposed: Zxid,
     pub(super) committed: Zxid,
     pub(super) applied: Zxid,
+    /// The last zxid that was sent in a LOGGED packet. No follower has committed more early.
+    pub(super) announced: Zxid,
     /// Proposals that are not committed, in order.
     pub(super) outstanding: VecDeque<ProposedTxn>,
-    /// The last zxid that each server has acknowledged.
+    /// The last zxid that each server has acknowledged, from its ACK of NEWLEADER until it is
+    /// synchronized again.
     pub(super) acked: BTreeMap<ServerId, Zxid>,
     pub(super) barriers: VecDeque<Barrier>,
     pub(super) read_barriers: Vec<ReadBarrier>,
@@ -175,6 +178,7 @@ impl Leader {
             proposed: own.last,
             committed: own.last,
             applied: Zxid::ZERO,
+            announced: Zxid::ZERO,
             outstanding: VecDeque::new(),
             acked: BTreeMap::new(),
             barriers: VecDeque::new(),
@@ -237,6 +241,7 @@ impl Leader {
             Input::HandOver(owners) => self.hand_over(now_ms, &owners),
             Input::Timeout => self.timeout(now_ms, history),
         }
+        self.synchronize_waiting(now_ms, history);
         self.review_transfer(now_ms);
         self.advance_read_barriers();
         assert!(self.applied <= self.committed, "only what is committed is applied");
@@ -426,6 +431,11 @@ impl Leader {
         self.peers.iter().filter(|(_, peer)| wanted(peer)).map(|(learner, _)| *learner).collect()
     }
 
+    /// The learners that have introduced themselves.
+    pub(super) fn identities(&self) -> impl Iterator<Item = Identity> {
+        self.peers.values().filter_map(|peer| peer.identity)
+    }
+
     /// Whether this server and the learners for which `has` holds are a quorum.
     pub(super) fn is_quorum_with_me(&self, has: impl Fn(&LearnerId, &Peer) -> bool) -> bool {
         let counted = match self.phase {
@@ -447,7 +457,7 @@ fn during(stage: Stage) -> &'static str {
         Stage::New => "before FOLLOWERINFO or OBSERVERINFO",
         Stage::Introduced => "before LEADERINFO",
         Stage::SentLeaderInfo => "instead of ACKEPOCH",
-        Stage::Promised { .. } => "before synchronization",
+        Stage::Promised { .. } | Stage::Ahead { .. } => "before synchronization",
         Stage::Synchronizing { .. } => "instead of the ACK of NEWLEADER",
         Stage::Synchronized => "before UPTODATE",
         Stage::Serving => "during broadcast",

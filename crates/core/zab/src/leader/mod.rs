@@ -16,6 +16,7 @@ mod broadcast;
 mod catch_up;
 mod coalesce;
 mod configuration;
+mod early_commit;
 mod ensemble_id;
 mod handshake;
 mod io;

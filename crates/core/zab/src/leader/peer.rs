@@ -63,6 +63,8 @@ pub(super) enum Stage {
     SentLeaderInfo,
     /// The learner has promised the epoch, but a quorum has not. `last` is where its history ends.
     Promised { last: Zxid, counts: bool },
+    /// The learner has promised an epoch that is under way, and may have committed up to `until` early.
+    Ahead { last: Zxid, until: Zxid },
     /// Everything up to NEWLEADER was sent. An early ack is remembered.
     Synchronizing { by_snapshot: bool, early_ack: Option<Zxid> },
     /// The learner has acknowledged NEWLEADER. The epoch is not established, or it has a backlog.

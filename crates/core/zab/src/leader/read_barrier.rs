@@ -1,13 +1,14 @@
 //! Read barriers: a quorum confirms that this server still led after a read had begun.
 //!
 //! Then no later epoch had begun either, so all that was acknowledged before the read is committed
-//! here. No clock is involved, and nothing waits for a disk or for outstanding proposals.
+//! here, or by a follower [early](super::early_commit). No clock is involved, and nothing waits for a
+//! disk while all followers answer.
 //!
 //! A follower confirms by answering a PING that was sent after the barrier arrived, which Java's
 //! followers do too. The one that asks has confirmed by asking, so with three voters its barrier
-//! takes one round trip.
+//! takes one round trip, unless writes are in flight.
 
-use proto::planted;
+use proto::{Zxid, planted};
 use smallvec::SmallVec;
 
 use super::machine::{Leader, Phase};
@@ -22,6 +23,8 @@ pub(super) struct ReadBarrier {
     asker: Option<LearnerId>,
     /// How many PINGs each learner had been sent when the barrier arrived.
     earlier_pings: SmallVec<[(LearnerId, u64); 8]>,
+    /// How far followers could commit early when the barrier arrived.
+    announced: Zxid,
 }
 
 impl ReadBarrier {
@@ -35,7 +38,7 @@ impl ReadBarrier {
 impl Leader {
     pub(super) fn begin_read_barrier(&mut self, asker: Option<LearnerId>) {
         let earlier_pings = self.peers.iter().map(|(id, peer)| (*id, peer.pings)).collect();
-        self.read_barriers.push(ReadBarrier { asker, earlier_pings });
+        self.read_barriers.push(ReadBarrier { asker, earlier_pings, announced: self.announced });
     }
 
     /// Runs after every input, because many can change the quorum.
@@ -60,8 +63,12 @@ impl Leader {
 
     /// The answer follows all commits so far, on a connection as in the outputs.
     fn try_confirm(&mut self, barrier: &ReadBarrier) -> bool {
-        let mut is_confirmed =
-            self.is_quorum_with_me(|learner, peer| barrier.is_confirmed_by(*learner, peer.pongs));
+        let has_answered =
+            |learner: &LearnerId, peer: &Peer| barrier.is_confirmed_by(*learner, peer.pongs);
+        // A follower's answer arrives behind its earlier ACKs.
+        let mut needed = self.early_commits_end(barrier.announced, has_answered);
+        planted!(EarlyCommitUnread => needed = Zxid::ZERO);
+        let mut is_confirmed = needed <= self.committed && self.is_quorum_with_me(has_answered);
         planted!(ReadBarrierUnconfirmed => is_confirmed = true);
         match barrier.asker {
             _ if !is_confirmed => {}

@@ -46,7 +46,7 @@ impl Learner {
     pub(super) fn activate_leaders_config(&mut self) {
         let Some(configuration) = self.leaders_config.take() else { return };
         let version = Zxid(configuration.version());
-        let decided = self.epoch.start().max(self.leader_committed);
+        let decided = self.epoch.start().max(self.committed);
         let is_undecided = version.epoch() == self.epoch.0 && version > decided;
         if !is_undecided {
             self.outputs.push_back(Output::Activate { configuration, designated_leader: None });

@@ -27,7 +27,7 @@ const DOWN_MAX_MS: i64 = 500;
 /// A server that follows or observes one leader, until it stops. See the [module](super).
 ///
 /// ```text
-/// applied <= leader_committed <= received
+/// applied <= committed <= received
 /// durable <= received
 /// ```
 #[derive(Debug, Clone)]
@@ -66,15 +66,17 @@ pub struct Learner {
     /// The end of the history, including writes in flight.
     pub(super) received: Zxid,
     pub(super) durable: Zxid,
-    /// Proposals of this connection that are not committed, in order.
+    /// Proposals of this connection whose COMMIT has not come, in order.
     pub(super) uncommitted: VecDeque<Zxid>,
     /// Proposals that have to be acknowledged, in order.
     pub(super) to_ack: VecDeque<Zxid>,
     /// What the disk has to write while this server serves. An observer leaves when that is
     /// overdue; a follower is dropped by the leader.
     pub(super) unwritten: Unacked,
-    /// What the leader has committed, or commits by its establishment.
-    pub(super) leader_committed: Zxid,
+    /// What the leader has committed or commits by its establishment, or what is committed early.
+    pub(super) committed: Zxid,
+    /// The zxid of the last LOGGED packet.
+    pub(super) logged_by_leader: Zxid,
     pub(super) applied: Zxid,
     pub(super) last_heard_ms: i64,
     /// When the last packet arrived, which may have been a heartbeat.
@@ -167,7 +169,8 @@ impl Learner {
             uncommitted: VecDeque::new(),
             to_ack: VecDeque::new(),
             unwritten: Unacked::default(),
-            leader_committed: Zxid::ZERO,
+            committed: Zxid::ZERO,
+            logged_by_leader: Zxid::ZERO,
             applied: Zxid::ZERO,
             last_heard_ms: now_ms,
             last_packet_ms: now_ms,
@@ -198,6 +201,7 @@ impl Learner {
             supports_read_barrier: true,
             upstream: Upstream::default(),
             has_access_control: true,
+            supports_early_commit: true,
             history: Some(Fingerprint { zxid: self.received, ..Fingerprint::default() }),
         });
         self
@@ -282,8 +286,8 @@ impl Learner {
     }
 
     fn assert_invariants(&self) {
-        assert!(self.applied <= self.leader_committed, "only what is committed is applied");
-        assert!(self.leader_committed <= self.received, "only what was received is committed");
+        assert!(self.applied <= self.committed, "only what is committed is applied");
+        assert!(self.committed <= self.received, "only what was received is committed");
         // Until a snapshot is installed, `durable` is the end of the old history.
         if self.is_installed() {
             assert!(self.durable <= self.received, "only what was received is durable");
@@ -413,9 +417,9 @@ impl Learner {
         self.received
     }
 
-    /// The last commit that the leader has announced.
-    pub fn leader_committed(&self) -> Zxid {
-        self.leader_committed
+    /// The last zxid that is known as committed.
+    pub fn committed(&self) -> Zxid {
+        self.committed
     }
 
     /// Whether this learner follows or observes.
@@ -537,7 +541,19 @@ impl Learner {
         if self.phase == Phase::CompletingHistory {
             self.persist_epoch_if_history_is_complete();
         }
+        // The ACK goes first: the leader relies on getting it before anything that follows the commit.
         self.acknowledge();
+        self.commit_early();
+    }
+
+    /// Commits what this follower and its leader have both logged. The leader sends LOGGED only if the
+    /// two are a quorum.
+    pub(super) fn commit_early(&mut self) {
+        let logged_by_both = self.logged_by_leader.min(self.durable);
+        if logged_by_both > self.committed {
+            self.committed = logged_by_both;
+            self.apply();
+        }
     }
 
     /// NEWLEADER came: make the history durable, then the epoch.
@@ -608,9 +624,9 @@ impl Learner {
     pub(super) fn apply(&mut self) {
         // Only an established leader commits in its own epoch, so a backlog need not wait in memory
         // for UPTODATE.
-        let is_established = self.serves() || self.leader_committed > self.epoch.start();
-        if is_established && self.is_installed() && self.leader_committed > self.applied {
-            self.applied = self.leader_committed;
+        let is_established = self.serves() || self.committed > self.epoch.start();
+        if is_established && self.is_installed() && self.committed > self.applied {
+            self.applied = self.committed;
             self.outputs.push_back(Output::Commit { upto: self.applied });
         }
     }

@@ -55,6 +55,16 @@ impl Learner {
             (_, FromLeader::Commit { zxid }) if streaming && self.takes_proposals() => {
                 return self.commit(zxid);
             }
+            (Phase::Serving, FromLeader::Logged { zxid }) if self.kind == Kind::Follower => {
+                if zxid > self.received {
+                    return Err(PeerMisbehaved::LoggedUnknownZxid {
+                        last: self.received,
+                        got: zxid,
+                    });
+                }
+                self.logged_by_leader = zxid;
+                self.commit_early();
+            }
             (_, FromLeader::CommitAndActivate { zxid, designated_leader }) if streaming => {
                 self.commit(zxid)?;
                 self.activate(zxid, designated_leader);
@@ -128,7 +138,7 @@ impl Learner {
     fn synchronize_from(&mut self, base: Zxid) {
         self.phase = Phase::Synchronizing;
         self.received = base;
-        self.leader_committed = base;
+        self.committed = base;
     }
 
     /// An observer is synchronized by proposals and commits, and informed afterwards.
@@ -174,7 +184,7 @@ impl Learner {
             return Err(PeerMisbehaved::CommitOutOfOrder { expected, got: zxid });
         }
         self.uncommitted.pop_front();
-        self.leader_committed = zxid;
+        self.committed = self.committed.max(zxid);
         // The ACK of NEWLEADER covers transactions that arrive committed.
         if self.phase == Phase::Synchronizing {
             while self.to_ack.pop_front_if(|waiting| *waiting <= zxid).is_some() {}

@@ -300,9 +300,7 @@ impl Member {
             Role::Leading(leader) => {
                 leader.handle(now_ms, leader::Input::Durable(durable), history);
             }
-            Role::Learning { learner, .. } => {
-                learner.handle(now_ms, learner::Input::Durable(durable));
-            }
+            Role::Learning { .. } => self.learn(now_ms, learner::Input::Durable(durable), history),
             Role::Draining | Role::Looking => {}
         }
     }

@@ -41,7 +41,7 @@ impl Member {
         };
         learner.handle(now_ms, input);
         if let Some(observers) = observers {
-            observers.commit(learner.leader_committed(), designated_leader, history);
+            observers.commit(learner.committed(), designated_leader, history);
         }
     }
 

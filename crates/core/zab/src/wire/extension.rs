@@ -28,6 +28,8 @@ pub struct Extension {
     pub upstream: Upstream,
     /// Whether the sender enforces users and roles. Earlier releases end before this field.
     pub has_access_control: bool,
+    /// Whether the sender knows LOGGED. Earlier releases end before this field.
+    pub supports_early_commit: bool,
     /// From a learner, the end of its history. From a leader, the point at which it would continue
     /// that history. Earlier releases end before this field.
     pub history: Option<Fingerprint>,
@@ -58,6 +60,7 @@ impl Extension {
         out.put_bool(self.upstream.refuses_on_request);
         out.put_bool(self.upstream.has_access_control);
         out.put_bool(self.has_access_control);
+        out.put_bool(self.supports_early_commit);
         if let Some(fingerprint) = self.history {
             put_fingerprint(fingerprint, out);
         }
@@ -72,6 +75,7 @@ impl Extension {
             supports_read_barrier: r.bool().unwrap_or(false),
             upstream: upstream(r).unwrap_or_default(),
             has_access_control: r.bool().unwrap_or(false),
+            supports_early_commit: r.bool().unwrap_or(false),
             history: fingerprint(r),
         })
     }
@@ -338,6 +342,7 @@ mod tests {
                 has_access_control: true,
             },
             has_access_control: true,
+            supports_early_commit: true,
             history: None,
         };
         let record = Some(RecordHash(u32::MAX));
@@ -352,12 +357,14 @@ mod tests {
         extension.encode(&mut bytes);
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
         let without = |len: usize| Extension::decode(&mut Reader::new(&bytes[..bytes.len() - len]));
+        let earlier = Extension { supports_early_commit: false, ..extension };
+        assert_eq!(without(1), Some(earlier));
         let earlier =
-            Extension { upstream: Upstream::default(), has_access_control: false, ..extension };
-        assert_eq!(without(12), Some(earlier));
-        let earlier = Extension { supports_read_barrier: false, ..earlier };
+            Extension { upstream: Upstream::default(), has_access_control: false, ..earlier };
         assert_eq!(without(13), Some(earlier));
-        assert_eq!(without(14), Some(Extension { supports_transfer: false, ..earlier }));
+        let earlier = Extension { supports_read_barrier: false, ..earlier };
+        assert_eq!(without(14), Some(earlier));
+        assert_eq!(without(15), Some(Extension { supports_transfer: false, ..earlier }));
         bytes[0] ^= 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
     }

@@ -78,6 +78,12 @@ pub enum FromLeader {
         /// Its zxid.
         zxid: Zxid,
     },
+    /// The leader's log is durable up to this proposal, so each one up to it is committed as soon as
+    /// this follower has logged it too. Only for a follower that has announced support.
+    Logged {
+        /// Its zxid.
+        zxid: Zxid,
+    },
     /// A configuration is committed.
     CommitAndActivate {
         /// The transaction with the configuration.
@@ -147,6 +153,7 @@ impl FromLeader {
             FromLeader::UpToDate => (Kind::UpToDate, none, None),
             FromLeader::Proposal(txn) => (Kind::Proposal, txn.zxid, Some(txn.record.clone())),
             FromLeader::Commit { zxid } => (Kind::Commit, *zxid, None),
+            FromLeader::Logged { zxid } => (Kind::Logged, *zxid, None),
             FromLeader::CommitAndActivate { zxid, designated_leader } => {
                 let data = bytes(|out| out.put_i64(designated_leader.0));
                 (Kind::CommitAndActivate, *zxid, Some(data))
@@ -214,6 +221,7 @@ impl FromLeader {
             PacketKind::UpToDate => FromLeader::UpToDate,
             PacketKind::Proposal => FromLeader::Proposal(txn(kind, zxid, data)?),
             PacketKind::Commit => FromLeader::Commit { zxid },
+            PacketKind::Logged => FromLeader::Logged { zxid },
             PacketKind::CommitAndActivate => FromLeader::CommitAndActivate {
                 zxid,
                 designated_leader: ServerId(Reader::new(&needed(kind, data)?).i64()?),

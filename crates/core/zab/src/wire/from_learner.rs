@@ -157,6 +157,7 @@ impl FromLearner {
             }
             PacketKind::Proposal
             | PacketKind::Commit
+            | PacketKind::Logged
             | PacketKind::Sync
             | PacketKind::Inform
             | PacketKind::CommitAndActivate

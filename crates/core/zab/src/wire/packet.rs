@@ -96,6 +96,8 @@ packet_kinds! {
     ReadBarrier "READBARRIER" = 0x6f79,
     /// A learner cannot continue its history; only between Oxkeeper servers.
     NeedSnapshot "NEEDSNAPSHOT" = 0x6f7a,
+    /// The leader has logged a transaction itself; only between Oxkeeper servers.
+    Logged "LOGGED" = 0x6f7b,
 }
 
 impl PacketKind {

@@ -35,6 +35,7 @@ fn from_leader() -> impl Strategy<Value = FromLeader> {
             FromLeader::Proposal(txn.clone()),
             FromLeader::Inform(txn),
             FromLeader::Commit { zxid },
+            FromLeader::Logged { zxid },
             FromLeader::NewLeader { epoch: Epoch(2), config: None },
             FromLeader::UpToDate,
         ])

@@ -8,3 +8,8 @@ mod scopes;
 mod server;
 mod traces;
 mod tree;
+
+pub use actions::World;
+pub use disk::Disk;
+pub use ensemble::{Ensemble, VOTERS, first_view};
+pub use tree::{Entry, FIRST, Tree, Values};

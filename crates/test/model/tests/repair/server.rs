@@ -92,6 +92,10 @@ impl Server {
         !self.jobs.is_empty()
     }
 
+    pub fn disk_job_count(&self) -> usize {
+        self.jobs.len()
+    }
+
     pub fn checkpoint(&mut self) {
         self.disk.checkpoint(self.committed);
     }
@@ -210,7 +214,9 @@ impl Server {
             Item::Packet(packet) => env.network.send_packet(link, packet),
             Item::Entries { after, ends } => {
                 let is_wanted = |it: &&Entry| after < it.zxid() && Some(&it.zxid()) <= ends.last();
-                let entries = self.disk.files.log.iter().filter(is_wanted);
+                // A real leader waits with the transfer until its disk has them all.
+                let unwritten = self.unwritten();
+                let entries = self.disk.files.log.iter().chain(&unwritten).filter(is_wanted);
                 env.network.send_entries(link, entries.map(|entry| entry.txn.clone()));
             }
             Item::Snapshot { zxid } => {
@@ -234,10 +240,23 @@ impl Server {
             if let Some(incoming) = &mut self.incoming {
                 return incoming.log.push(entry);
             }
-            self.timeline.append(txn.zxid, 1, entry.hash);
-            self.unapplied.push_back(entry);
+            self.note_appended(entry);
         }
         self.jobs.push_back(DiskJob::Command(command));
+    }
+
+    fn note_appended(&mut self, entry: Entry) {
+        self.timeline.append(entry.zxid(), 1, entry.hash);
+        self.unapplied.push_back(entry);
+    }
+
+    /// The entries that wait for the disk.
+    fn unwritten(&self) -> Vec<Entry> {
+        let appended = |job: &DiskJob| match job {
+            DiskJob::Command(DiskCommand::Append(txn)) => Some(Entry::read(txn.clone())),
+            _ => None,
+        };
+        self.jobs.iter().filter_map(appended).collect()
     }
 
     pub fn run_disk_job(&mut self, env: &mut Environment) {
@@ -294,6 +313,7 @@ impl Server {
                 if self.tree.zxid > to {
                     self.reload(to);
                 }
+                self.unwritten().into_iter().for_each(|entry| self.note_appended(entry));
                 Durable::Truncated { to }
             }
             DiskCommand::InstallSnapshot { zxid, upto, origin } => {
@@ -301,7 +321,7 @@ impl Server {
                 env.observed.has_installed_bad_snapshot |= incoming.snapshot().load().differs;
                 self.disk.install(incoming, origin);
                 self.committed = zxid;
-                self.reload(self.member.learner().map_or(upto, |(it, _)| it.leader_committed()));
+                self.reload(self.member.learner().map_or(upto, |(it, _)| it.committed()));
                 Durable::Snapshot { upto }
             }
         })

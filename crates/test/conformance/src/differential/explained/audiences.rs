@@ -44,6 +44,12 @@ const APPLICATIONS: &[Entry] = &[
          Oxkeeper leader, a sync can take one more round trip.",
     ),
     (
+        "A follower can be ahead of its leader",
+        "With three voters it answers a write one round trip sooner than in Java, by \
+         [early commit](ensembles.md#early-commit). Without `sync`, a client of the leader may not \
+         see that write yet, as a client of another follower may not in Java.",
+    ),
+    (
         "Read-only mode without local sessions",
         "A Java server without a leader creates no sessions unless `localSessionsEnabled` is \
          true, and rejects clients that return with a session that it knows. Oxkeeper serves \

@@ -1,0 +1,106 @@
+//! Early commit: a follower that is a quorum together with its leader commits what both have logged,
+//! one round trip before the leader's COMMIT can reach it.
+//!
+//! The leader announces with LOGGED how far its own log is durable. A client may then know of a
+//! transaction that this leader has not committed yet, because the follower's ACK is still on its way.
+//!
+//! Invariant: the leader commits such a transaction before it confirms a read barrier or a sync, and
+//! before it synchronizes a learner that may have applied it.
+
+use proto::{ServerId, Zxid, planted};
+
+use super::LearnerId;
+use super::machine::Leader;
+use super::peer::{Identity, Peer, Stage};
+use crate::history::History;
+use crate::wire::FromLeader;
+
+impl Leader {
+    /// Tells the followers that can commit early that the local log is durable up to `upto`.
+    pub(super) fn announce_logged(&mut self, upto: Zxid) {
+        if upto <= self.committed || !self.allows_early_commit() {
+            return;
+        }
+        let is_quorum_with_me = |follower: ServerId| {
+            self.quorums.is_quorum(|server| server == self.me || server == follower)
+        };
+        let can_commit = |peer: &Peer| {
+            peer.stage == Stage::Serving && peer.counted_as().is_some_and(is_quorum_with_me)
+        };
+        for learner in self.learners(can_commit) {
+            self.announced = upto;
+            self.send_packet(learner, FromLeader::Logged { zxid: upto });
+        }
+    }
+
+    /// One learner without early commit turns it off for all, or its clients would lag behind the
+    /// others by a round trip.
+    fn allows_early_commit(&self) -> bool {
+        let is_supported = |identity: Identity| {
+            identity.extension.is_some_and(|extension| extension.supports_early_commit)
+        };
+        !self.proposes_config()
+            && !self.is_transferring()
+            && !self.is_handing_over()
+            && self.identities().all(is_supported)
+    }
+
+    /// Synchronizes a learner whose log ends at `last`, once all that it may have applied is committed.
+    /// It gets only committed transactions for good, and would lose the others in a truncation.
+    pub(super) fn synchronize_when_committed(
+        &mut self,
+        now_ms: i64,
+        learner: LearnerId,
+        last: Zxid,
+        history: &dyn History,
+    ) {
+        planted!(EarlyCommitTruncated => return self.synchronize(now_ms, learner, last, history));
+        let Some(peer) = self.peers.get_mut(&learner) else { return };
+        let until = match peer.counted_as() {
+            // An observer may have learned from any follower, or be a follower that has lost its log.
+            None => self.announced,
+            // Its last ACKs may have been lost with the connection, so its log stands for them.
+            Some(server) if self.acked.contains_key(&server) && !peer.needs_snapshot => {
+                last.min(self.announced)
+            }
+            // It has not served since its last synchronization, or its log is another history.
+            Some(_) => Zxid::ZERO,
+        };
+        peer.stage = Stage::Ahead { last, until };
+        if let Some(server) = peer.counted_as().filter(|_| until > self.committed) {
+            self.record_ack(server, until);
+            self.try_commit(now_ms);
+        }
+        self.synchronize_waiting(now_ms, history);
+    }
+
+    /// Runs after every input, because many can commit.
+    pub(super) fn synchronize_waiting(&mut self, now_ms: i64, history: &dyn History) {
+        let is_ahead = |peer: &Peer| matches!(peer.stage, Stage::Ahead { .. });
+        for learner in self.learners(is_ahead) {
+            if let Stage::Ahead { last, until } = self.peers[&learner].stage
+                && until <= self.committed
+            {
+                self.synchronize(now_ms, learner, last, history);
+            }
+        }
+    }
+
+    /// The last transaction up to `announced` that a follower may have committed early. The ACKs of a
+    /// follower for which `has_reported` holds have all arrived.
+    pub(super) fn early_commits_end(
+        &self,
+        announced: Zxid,
+        has_reported: impl Fn(&LearnerId, &Peer) -> bool,
+    ) -> Zxid {
+        let is_known = |server: ServerId| {
+            let mut peers = self.peers.iter();
+            peers.any(|(id, peer)| peer.counted_as() == Some(server) && has_reported(id, peer))
+        };
+        let followers = self.acked.iter().filter(|(server, _)| **server != self.me);
+        let ends = followers.map(
+            |(server, acked)| if is_known(*server) { announced.min(*acked) } else { announced },
+        );
+        ends.max().unwrap_or(Zxid::ZERO)
+    }
+}
