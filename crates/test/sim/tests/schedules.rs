@@ -112,6 +112,7 @@ schedules! {
     diverged_no_snapshot
     diverged_tie
     early_commit_answers
+    early_commit_down
     early_commit_five
     early_commit_java
     early_commit_lost_ack
@@ -119,6 +120,7 @@ schedules! {
     early_commit_reads
     early_commit_reconfig
     early_commit_unlogged
+    early_commit_unseen
     early_commit_wiped
     empty_first_start
     empty_majority

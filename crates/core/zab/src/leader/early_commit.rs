@@ -28,9 +28,15 @@ impl Leader {
             peer.stage == Stage::Serving && peer.counted_as().is_some_and(is_quorum_with_me)
         };
         for learner in self.learners(can_commit) {
-            self.announced = upto;
+            let follower = self.peers[&learner].counted_as();
+            self.announced.extend(follower.map(|follower| (follower, upto)));
             self.send_packet(learner, FromLeader::Logged { zxid: upto });
         }
+    }
+
+    /// No server has committed more than this early.
+    pub(super) fn last_announced(&self) -> Zxid {
+        self.announced.values().copied().max().unwrap_or(Zxid::ZERO)
     }
 
     /// One learner without early commit turns it off for all, or its clients would lag behind the
@@ -55,23 +61,28 @@ impl Leader {
         history: &dyn History,
     ) {
         planted!(EarlyCommitTruncated => return self.synchronize(now_ms, learner, last, history));
+        let last_announced = self.last_announced();
         let Some(peer) = self.peers.get_mut(&learner) else { return };
+        let announced = peer.identity.and_then(|identity| self.announced.get(&identity.server));
+        let announced = announced.copied().unwrap_or(Zxid::ZERO);
         let until = match peer.counted_as() {
-            // An observer may have learned from any follower, or be a follower that has lost its log.
-            None => self.announced,
+            // An observer may be a follower that has lost its log, or have learned from any follower.
+            None => announced.max(last.min(last_announced)),
             // Its last ACKs may have been lost with the connection, so its log stands for them.
             Some(server) if self.acked.contains_key(&server) && !peer.needs_snapshot => {
-                last.min(self.announced)
+                last.min(announced)
             }
             // It has not served since its last synchronization, or its log is another history.
             Some(_) => Zxid::ZERO,
         };
+        if until <= self.committed {
+            return self.synchronize(now_ms, learner, last, history);
+        }
         peer.stage = Stage::Ahead { last, until };
-        if let Some(server) = peer.counted_as().filter(|_| until > self.committed) {
+        if let Some(server) = peer.counted_as() {
             self.record_ack(server, until);
             self.try_commit(now_ms);
         }
-        self.synchronize_waiting(now_ms, history);
     }
 
     /// Runs after every input, because many can commit.
@@ -86,21 +97,21 @@ impl Leader {
         }
     }
 
-    /// The last transaction up to `announced` that a follower may have committed early. The ACKs of a
+    /// The last transaction up to `upto` that a follower may have committed early. The ACKs of a
     /// follower for which `has_reported` holds have all arrived.
     pub(super) fn early_commits_end(
         &self,
-        announced: Zxid,
+        upto: Zxid,
         has_reported: impl Fn(&LearnerId, &Peer) -> bool,
     ) -> Zxid {
         let is_known = |server: ServerId| {
             let mut peers = self.peers.iter();
             peers.any(|(id, peer)| peer.counted_as() == Some(server) && has_reported(id, peer))
         };
-        let followers = self.acked.iter().filter(|(server, _)| **server != self.me);
-        let ends = followers.map(
-            |(server, acked)| if is_known(*server) { announced.min(*acked) } else { announced },
-        );
-        ends.max().unwrap_or(Zxid::ZERO)
+        let end_of = |(follower, announced): (&ServerId, &Zxid)| {
+            let acked = self.acked.get(follower).filter(|_| is_known(*follower));
+            upto.min(*announced).min(acked.copied().unwrap_or(upto))
+        };
+        self.announced.iter().map(end_of).max().unwrap_or(Zxid::ZERO)
     }
 }

@@ -64,8 +64,8 @@ pub struct Leader {
     pub(super) proposed: Zxid,
     pub(super) committed: Zxid,
     pub(super) applied: Zxid,
-    /// The last zxid that was sent in a LOGGED packet. No follower has committed more early.
-    pub(super) announced: Zxid,
+    /// The last zxid that each follower was sent in a LOGGED packet. It has committed no more early.
+    pub(super) announced: BTreeMap<ServerId, Zxid>,
     /// Proposals that are not committed, in order.
     pub(super) outstanding: VecDeque<ProposedTxn>,
     /// The last zxid that each server has acknowledged, from its ACK of NEWLEADER until it is
@@ -178,7 +178,7 @@ impl Leader {
             proposed: own.last,
             committed: own.last,
             applied: Zxid::ZERO,
-            announced: Zxid::ZERO,
+            announced: BTreeMap::new(),
             outstanding: VecDeque::new(),
             acked: BTreeMap::new(),
             barriers: VecDeque::new(),

@@ -1,8 +1,8 @@
 //! Read barriers: a quorum confirms that this server still led after a read had begun.
 //!
 //! Then no later epoch had begun either, so all that was acknowledged before the read is committed
-//! here, or by a follower [early](super::early_commit). No clock is involved, and nothing waits for a
-//! disk while all followers answer.
+//! here, or by a follower [early](super::early_commit). No clock is involved. A barrier waits for
+//! disks only if a follower may have committed early what the leader cannot commit yet.
 //!
 //! A follower confirms by answering a PING that was sent after the barrier arrived, which Java's
 //! followers do too. The one that asks has confirmed by asking, so with three voters its barrier
@@ -38,7 +38,8 @@ impl ReadBarrier {
 impl Leader {
     pub(super) fn begin_read_barrier(&mut self, asker: Option<LearnerId>) {
         let earlier_pings = self.peers.iter().map(|(id, peer)| (*id, peer.pings)).collect();
-        self.read_barriers.push(ReadBarrier { asker, earlier_pings, announced: self.announced });
+        let announced = self.last_announced();
+        self.read_barriers.push(ReadBarrier { asker, earlier_pings, announced });
     }
 
     /// Runs after every input, because many can change the quorum.
