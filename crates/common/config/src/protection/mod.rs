@@ -138,8 +138,14 @@ fn mistyped_provider(value: &str) -> Option<String> {
 /// A setting that has become part of other text, as after `export`, a missing line break or blank,
 /// or a damaged `-D`.
 fn setting_inside(text: &str, origin: &Origin, written: &Written) -> Option<Error> {
-    let parts = text.split('#').next()?.split(['=', ':']);
-    parts.clone().zip(parts.skip(1)).find_map(|(before, after)| {
+    let text = text.split('#').next()?.replace(": ", "=");
+    // In a flag, a bare name may be part of another program's options.
+    let is_ours = |before: &str| {
+        matches!(origin, Origin::File { .. })
+            || ["keeper.", "java.security."].iter().any(|prefix| before.contains(prefix))
+    };
+    let mut pairs = text.split('=').zip(text.split('=').skip(1)).filter(|pair| is_ours(pair.0));
+    pairs.find_map(|(before, after)| {
         let inner = Line {
             name: example_name(spelling::at_end(before)?.name()),
             value: after.split_whitespace().next()?.to_owned(),

@@ -20,7 +20,7 @@ pub struct Line {
 /// What the operator has written, without the flags that the file overrides.
 pub struct Written {
     lines: Vec<Line>,
-    /// The JVM options that are not `-D` flags.
+    /// The JVM options that are not `-D` flags, and the values of the overridden flags.
     other_words: Vec<(String, Origin)>,
     /// The defaults that follow from other settings, by their keys.
     implied: Vec<(&'static str, String)>,
@@ -40,14 +40,17 @@ impl Written {
     ) -> Self {
         let mut lines =
             file.map(|(path, text, file)| lines_of(path, text, file)).unwrap_or_default();
+        let mut other_words = Vec::new();
         for (name, flag) in flags.iter().chain(flags.jvm_properties()) {
             let key = name.strip_prefix("zookeeper.").unwrap_or(name);
             // Only Java's test controller reads zookeeper.clientPortAddress.
             let spec = keys::by_property(name).filter(|_| key != "clientPortAddress");
             let overrides =
                 |line: &Line| line.is_in_file() && line.spec == spec && line.name == key;
-            if !lines.iter().any(overrides) {
-                let origin = flag.origin.clone();
+            let origin = flag.origin.clone();
+            if lines.iter().any(overrides) {
+                other_words.push((flag.value.clone(), origin));
+            } else {
                 lines.push(Line {
                     name: name.to_owned(),
                     value: flag.value.clone(),
@@ -57,14 +60,13 @@ impl Written {
                 });
             }
         }
-        let other_words = flags.ignored().iter().filter_map(|note| match note {
+        other_words.extend(flags.ignored().iter().filter_map(|note| match note {
             Note::JvmOnly { flag, origin } if !flag.starts_with("-D") => {
                 Some((flag.clone(), origin.clone()))
             }
             _ => None,
-        });
-        let implied = loaded.map(implied).unwrap_or_default();
-        Written { lines, other_words: other_words.collect(), implied }
+        }));
+        Written { lines, other_words, implied: loaded.map(implied).unwrap_or_default() }
     }
 
     pub fn other_words(&self) -> &[(String, Origin)] {

@@ -92,7 +92,11 @@ fn a_damaged_flag_is_refused() {
         let error = Server::new().load_with(&[&flag]).expect_err(&flag).to_string();
         assert!(error.contains("Did you mean -Dzookeeper.sessionRequireClient"), "{error}");
     }
-    loaded(Server::new().load_with(&[&format!("-D{setting}"), &format!("-d{setting}")]));
+    let overridden = "-Dzookeeper.snapCount=9-Dzookeeper.audit.enable=true";
+    let error = Server::new().load_raw("dataDir=%\nsnapCount=9", &[overridden]).unwrap_err();
+    assert!(error.to_string().contains("Did you mean -Dzookeeper.audit.enable"), "{error}");
+    let with_the_right_one = ["-Dzookeeper.audit.enable=true", "-dzookeeper.audit.enable=true"];
+    loaded(Server::new().load_with(&with_the_right_one));
 }
 
 #[test]
@@ -136,6 +140,8 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
         "-Doxkeeper.diagnose=false",
         "-Doxkeeper.jps=false",
         "-Dconsole=plain",
+        "-Ddd.tags=env:prod,secureClientPort:2281",
+        "-Dkafka.metrics.opts=ssl.protocol=TLSv1.2",
         "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=*:8000",
         "-Xlog:gc*:file=/log/gc.log:time,tags:filecount=10",
         "-Djava.security.egd=file:/dev/./urandom",
