@@ -124,8 +124,9 @@ impl ClientPort {
 
     /// Asks a server for its ports and its process; `None` if it does not tell them.
     pub async fn ask_ports(&self, server: &Server) -> Result<Option<Ports>, AskError> {
+        let word = format!("srvr{}", String::from_utf8_lossy(Ports::ARGUMENT));
         let began = Instant::now();
-        match self.ask(server, &ports_word()).await {
+        match self.ask(server, &word).await {
             Ok(answer) => Ok(Ports::parse(&answer)),
             // Java may reset a connection that has unread bytes.
             Err(_) if began.elapsed() < ASK_TIMEOUT && self.ask(server, "srvr").await.is_ok() => {
@@ -137,8 +138,8 @@ impl ClientPort {
 
     /// As [`ClientPort::ask_ports`], for a server that serves clients.
     pub(crate) async fn ports_if_serving(&self, server: &Server) -> Option<Ports> {
-        let answer = self.ask(server, &ports_word()).await.ok()?;
-        Srvr(&answer).mode().and(Ports::parse(&answer))
+        Srvr(&self.ask(server, "srvr").await.ok()?).mode()?;
+        self.ask_ports(server).await.ok()?
     }
 
     /// The cause and the next step, if the servers that answer differ from this side in their use of TLS.
@@ -164,8 +165,4 @@ impl ClientPort {
             ""
         }
     }
-}
-
-fn ports_word() -> String {
-    format!("srvr{}", String::from_utf8_lossy(Ports::ARGUMENT))
 }

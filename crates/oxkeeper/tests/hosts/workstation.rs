@@ -189,6 +189,7 @@ fn a_member_that_lags_does_not_answer_for_a_history() {
 fn two_addresses_must_be_of_one_ensemble() {
     let Some(site) = Site::start("admin.serverAddress=0.0.0.0", "") else { return };
     site.run("OXKEEPER_SERVERS=zk2:2181 on 1 create /a --admin zk3:8080");
+    site.run("on 1 status --servers zk1,zk2,zk3; on 1 top --once --servers zk1,zk2,zk3");
     site.host.configure("");
     let mut other = site.host.start("", "");
     other.wait_until(|_| site.host.serves("127.0.0.1"));
