@@ -119,6 +119,7 @@ schedules! {
     early_commit_observer
     early_commit_reads
     early_commit_reconfig
+    early_commit_silent
     early_commit_unlogged
     early_commit_unseen
     early_commit_wiped

@@ -24,8 +24,11 @@ impl Leader {
         let is_quorum_with_me = |follower: ServerId| {
             self.quorums.is_quorum(|server| server == self.me || server == follower)
         };
+        // If a silent follower returns without its disk, it must wait for all that it was told.
         let can_commit = |peer: &Peer| {
-            peer.stage == Stage::Serving && peer.counted_as().is_some_and(is_quorum_with_me)
+            peer.stage == Stage::Serving
+                && !peer.is_silent()
+                && peer.counted_as().is_some_and(is_quorum_with_me)
         };
         for learner in self.learners(can_commit) {
             let follower = self.peers[&learner].counted_as();
