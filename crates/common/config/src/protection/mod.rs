@@ -138,13 +138,13 @@ fn mistyped_provider(value: &str) -> Option<String> {
 /// A setting that has become part of other text, as after `export`, a missing line break or blank,
 /// or a damaged `-D`.
 fn setting_inside(text: &str, origin: &Origin, written: &Written) -> Option<Error> {
-    let text = text.split('#').next()?.replace(": ", "=");
+    let parts = text.split('#').next()?.split(['=', ':']);
     // In a flag, a bare name may be part of another program's options.
     let is_ours = |before: &str| {
         matches!(origin, Origin::File { .. })
             || ["keeper.", "java.security."].iter().any(|prefix| before.contains(prefix))
     };
-    let mut pairs = text.split('=').zip(text.split('=').skip(1)).filter(|pair| is_ours(pair.0));
+    let mut pairs = parts.clone().zip(parts.skip(1)).filter(|pair| is_ours(pair.0));
     pairs.find_map(|(before, after)| {
         let inner = Line {
             name: example_name(spelling::at_end(before)?.name()),

@@ -63,6 +63,7 @@ fn a_name_without_effect_is_refused_with_the_right_one() {
         ("-Dadmin.superUserOnly=true", "-Dzookeeper.oxkeeper.admin.superUserOnly"),
         ("zookeeper.console=off", "oxkeeper.console?"),
         ("export audit.enable=true", "audit.enable at the start"),
+        ("export audit.enable:true", "audit.enable at the start"),
         ("4lw.commands.whitelist=srvrsslQuorum=true", "sslQuorum at the start"),
         ("java.security.auth.login.config=/jaas", "-Djava.security.auth.login.config"),
         ("oxkeeper.tls.dir=/tls\noxkeeper.tls.mode=prefer\nportUnificaton=false", "portUnif"),
