@@ -136,9 +136,10 @@ impl ClientPort {
         }
     }
 
-    /// As [`ClientPort::ask_ports`], for a server that serves clients.
-    pub(crate) async fn ports_if_serving(&self, server: &Server) -> Option<Ports> {
-        Srvr(&self.ask(server, "srvr").await.ok()?).mode()?;
+    /// As [`ClientPort::ask_ports`], for a server that leads or follows.
+    pub(crate) async fn ports_if_voting(&self, server: &Server) -> Option<Ports> {
+        let answer = self.ask(server, "srvr").await.ok()?;
+        Srvr(&answer).mode().filter(|mode| matches!(*mode, "leader" | "follower"))?;
         self.ask_ports(server).await.ok()?
     }
 

@@ -203,6 +203,14 @@ fn two_addresses_must_be_of_one_ensemble() {
             assert!(refused.contains("different ensembles"), "{script}: {refused}");
         }
     }
+    site.shows("./oxkeeper status --servers localhost,zk1", &["standalone"]);
+
+    other.stop();
+    site.host.write("other/myid", "2");
+    let config = "tickTime=2000 initLimit=10 syncLimit=5 dataDir=other clientPort=2181 \
+                  standaloneEnabled=false server.2=localhost:2888:3888";
+    site.host.write("other.cfg", &config.replace(' ', "\n"));
+    let _other = site.host.spawn("exec ./oxkeeper server other.cfg");
     for command in ["status", "top --once", "events", "role list", "limit list"] {
         let script = format!("./oxkeeper {command} --servers localhost,zk1");
         // The comparison waits only briefly for each server.

@@ -43,7 +43,8 @@ impl Target {
     /// Refuses a list of servers that names two ensembles. It is for the commands that report on an
     /// ensemble or administer it through sessions; the others take any server, as Java's client does.
     ///
-    /// A member with foreign data does not serve, and is left for `status` and `events` to show.
+    /// Only leaders and followers are compared. A member that has foreign data, or runs standalone by
+    /// mistake, is left for the reports to show.
     pub async fn refuse_mixed_servers(&self) -> Result<(), Failure> {
         let Some(named) = &self.servers else { return Ok(()) };
         let servers = parse_servers(&named.text)?;
@@ -53,14 +54,10 @@ impl Target {
         let port = self.client_port_at(&named.text, self.has_tls_files())?;
         let ask = async |server| {
             let asking =
-                async { self.port_to_ask(&port, server).await.ports_if_serving(server).await };
+                async { self.port_to_ask(&port, server).await.ports_if_voting(server).await };
             timeout(BRIEF_COMPARISON, asking).await.ok()?
         };
         let ports = Vec::from_iter(join_all(servers.iter().map(ask)).await.into_iter().flatten());
-        // Reports can show standalone servers side by side.
-        if ports.iter().all(|ports| ports.id.is_none()) {
-            return Ok(());
-        }
         self.require_one_ensemble(&ports)
     }
 
