@@ -95,7 +95,7 @@ impl Drive {
             Damage::StateFile => self.edit(&snap_dir.join(STATE_FILE), |bytes| bytes.fill(0x55))?,
         };
         self.is_damaged = true;
-        self.record.has_lost_state_file |= damage == Damage::StateFile;
+        self.record.may_have_lost_id |= damage == Damage::StateFile;
         Some(path)
     }
 
@@ -180,7 +180,8 @@ impl Drive {
 
     /// The whole disk is as it was at an earlier start; false if there was none.
     pub(crate) fn roll_back(&mut self) -> bool {
-        let Some(Image { vfs, record }) = self.image.take() else { return false };
+        let Some(Image { vfs, mut record }) = self.image.take() else { return false };
+        record.may_have_lost_id |= self.record.has_ensemble_id();
         self.replace_files(vfs);
         self.record = record;
         true

@@ -34,7 +34,7 @@ pub(crate) struct Record {
     pub(crate) wiped: bool,
     /// It passes for intact, but in another ensemble.
     pub(crate) is_foreign: bool,
-    pub(super) has_lost_state_file: bool,
+    pub(super) may_have_lost_id: bool,
     /// An operator has accepted the data loss.
     is_loss_accepted: bool,
 }
@@ -53,9 +53,10 @@ impl Record {
         Recovery::of(self.known_as.ensemble)
     }
 
-    /// Whether it has lost the ensemble id with its state file, and no leader has restored it yet.
+    /// Whether it has lost the ensemble id, with its state file or by a rollback, and no leader has
+    /// restored it yet.
     pub(crate) fn is_id_lost(&self) -> bool {
-        self.has_lost_state_file && self.known_as.ensemble.is_none()
+        self.may_have_lost_id && self.known_as.ensemble.is_none()
     }
 
     /// The end of what survives a power loss.
