@@ -47,7 +47,8 @@ const APPLICATIONS: &[Entry] = &[
         "A follower can be ahead of its leader",
         "With three voters it answers a write one round trip sooner than in Java, by \
          [early commit](ensembles.md#early-commit). Without `sync`, a client of the leader may not \
-         see that write yet, as a client of another follower may not in Java.",
+         see that write yet, as a client of another follower may not in Java. Like any server \
+         that is behind, the leader can then turn away a client that moves to it, which tries again.",
     ),
     (
         "Read-only mode without local sessions",
