@@ -203,7 +203,9 @@ fn two_addresses_must_be_of_one_ensemble() {
             assert!(refused.contains("different ensembles"), "{script}: {refused}");
         }
     }
-    site.shows("./oxkeeper status --servers localhost,zk1", &["standalone"]);
+    // Without a login, the workstation sees one member of three, but the list is not refused.
+    let report = site.try_run("./oxkeeper status --servers localhost,zk1").unwrap_err();
+    assert!(report.contains("1 of 3 voters are serving"), "{report}");
 
     other.stop();
     site.host.write("other/myid", "2");
