@@ -153,13 +153,11 @@ impl StateStore {
     }
 
     /// Adds the epoch ends of a history that was read. The file lacks those of the last moment
-    /// before a crash, and those that came with a leader's snapshot.
+    /// before a crash, those that came with a leader's snapshot, and all if it was lost or restored.
     pub(crate) fn add_epoch_ends(&mut self, files: &Files, loaded: &Loaded) {
-        if self.valid().is_none() {
-            // Recovery has not read the logs before the snapshot. One transaction of each is
-            // enough to notice its deletion.
-            self.epoch_ends.merge(files.logs_ending_epochs());
-        }
+        // Recovery has not read the logs before the snapshot. One transaction of each is enough to
+        // notice its deletion.
+        self.epoch_ends.merge(files.logs_ending_epochs());
         let Some(timeline) = &loaded.restored.timeline else { return };
         let ((snapshot, _), last) = (timeline.snapshot(), timeline.last());
         let known = timeline.epoch_ends(Zxid::ZERO, last).into_iter().chain([snapshot]);
