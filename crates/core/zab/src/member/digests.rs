@@ -149,7 +149,7 @@ impl Member {
     fn note_dissent(&mut self, comparison: &Comparison) {
         for (&voter, &found) in &comparison.servers {
             match found {
-                Match::Different(zxid) if self.shares_history_with(voter) => {
+                Match::Different(zxid) if self.can_dispute(voter) => {
                     self.verification.dissent.insert(voter, zxid);
                 }
                 Match::Same(zxid) if self.verification.dissent.get(&voter) <= Some(&zxid) => {
@@ -164,16 +164,17 @@ impl Member {
         });
     }
 
-    /// Whether a zxid means the same transaction to that voter. Otherwise another digest is no
-    /// dispute, but another history.
-    fn shares_history_with(&self, voter: ServerId) -> bool {
+    /// Whether another digest of that voter is a dispute, and not another history with the same
+    /// zxids. A voter that merely has another history reports no mismatch with it.
+    fn can_dispute(&self, voter: ServerId) -> bool {
         let Some(status) = self.peers.last(voter).and_then(|report| report.status.as_ref()) else {
             return false;
         };
         let own_id = EnsembleId::confirmed(self.own_ensemble());
         let has_same_leader = self.zab_state() == ZabState::Broadcast
             && status.history_end.peer_epoch == i64::from(self.current_epoch().0);
-        has_same_leader || (own_id.is_some() && own_id == EnsembleId::confirmed(status.ensemble))
+        let has_same_id = own_id.is_some() && own_id == EnsembleId::confirmed(status.ensemble);
+        has_same_leader || has_same_id || status.digest_differs
     }
 
     /// Ends the probation of a tree that came by snapshot or by a repair.
