@@ -102,13 +102,16 @@ schedules! {
     damage_state_file_follower
     damage_state_files
     damage_state_files_observer
+    damage_restore_then_log
     damage_state_then_log
     diverged_copy
     diverged_during_backoff
     diverged_follower
     diverged_leader
+    diverged_leader_forgets
     diverged_leader_restart
     diverged_leader_snapshot
+    diverged_leader_unaware
     diverged_no_snapshot
     diverged_tie
     early_commit_answers

@@ -2,13 +2,17 @@
 
 use peer::Input;
 use proto::ServerId;
+use tree::DataTree;
 use zab::member::{self, INQUIRY_BACKOFF_MS, Member};
 
 use super::World;
+use super::damage::make_wrong;
+use crate::machine::{DIVERGING_PATH, Machine, is_diverged};
 
 impl World {
     /// The servers repair every wrong tree, or they report a dispute that no quorum of witnesses can
-    /// decide and keep the right tree. An operator then names the wrong ones.
+    /// decide and keep the right tree. An operator then names the wrong ones. If a leader has given
+    /// its wrong tree to all before it knew of a dispute, the right one is among the replaced files.
     pub(super) fn settle_disputes(&mut self) {
         let timeout_ms = 2 * INQUIRY_BACKOFF_MS + 30 * self.knobs.tick_ms;
         let is_settled = |world: &World| world.diverged.is_empty();
@@ -19,6 +23,10 @@ impl World {
         // A write that only wrong servers have would be lost with them.
         self.clients_are_idle = true;
         if !self.run_until(self.now_ms + timeout_ms, is_settled) {
+            if self.is_right_tree_only_in_files() {
+                self.is_right_tree_set_aside = true;
+                return self.note(format_args!("the right tree is left in set-aside.unconfirmed"));
+            }
             if let Err(what) = self.check_dispute() {
                 let what = format!("{what}; {:?} are wrong: {}", self.diverged, self.roles());
                 return self.violated("T3 the right tree stays", what);
@@ -30,6 +38,28 @@ impl World {
         }
         self.clients_are_idle = false;
         self.run_until(self.now_ms + timeout_ms, is_settled);
+    }
+
+    /// A leader that restarts may have no digest in common with a voter that lags. It cannot find
+    /// the dispute then, and a snapshot may be all that it can send.
+    fn is_right_tree_only_in_files(&self) -> bool {
+        let has_right_files = |machine: &Machine| {
+            machine.disk.unconfirmed_tree().is_some_and(|tree| !is_diverged(&tree))
+        };
+        !self.has_copied_disputed_tree
+            && self.machines.values().all(Machine::has_diverged)
+            && self.machines.values().any(has_right_files)
+    }
+
+    /// Once the right tree is set aside, the servers must differ from it in the one wrong node only.
+    pub(super) fn expected_on_servers(&self, mut right: DataTree) -> DataTree {
+        let server = self.machines.values().find_map(|machine| machine.server.as_ref());
+        if let Some(server) = server.filter(|_| self.is_right_tree_set_aside)
+            && let Some(node) = server.tree.find(DIVERGING_PATH)
+        {
+            make_wrong(&mut right, server.tree.node(node).persisted().mzxid);
+        }
+        right
     }
 
     fn check_dispute(&self) -> Result<(), &'static str> {

@@ -114,6 +114,8 @@ impl World {
             }
             Item::Snapshot { zxid } => {
                 self.syncs[2] += 1;
+                self.has_copied_disputed_tree |=
+                    self.machines[&id].member().is_some_and(Member::is_disputed);
                 self.note(format_args!("{id} sends a snapshot of {zxid} to {link}"));
                 match self.machines[&id].disk.pack(zxid) {
                     Ok(transfer) => {
