@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use admin_types::members::Role;
 use client::{Options, Server, Session};
 use futures_util::future::join_all;
-use net::{Ports, Srvr};
+use net::Ports;
 use ops::Failure;
 use ops::probe::ServerState;
 use recipes::ClientSource;
@@ -138,9 +139,10 @@ impl ClientPort {
 
     /// As [`ClientPort::ask_ports`], for a server that leads or follows.
     pub(crate) async fn ports_if_voting(&self, server: &Server) -> Option<Ports> {
-        let answer = self.ask(server, "srvr").await.ok()?;
-        Srvr(&answer).mode().filter(|mode| matches!(*mode, "leader" | "follower"))?;
-        self.ask_ports(server).await.ok()?
+        match self.ask_state(server).await.ok()?.role {
+            Role::Leader | Role::Follower => self.ask_ports(server).await.ok()?,
+            _ => None,
+        }
     }
 
     /// The cause and the next step, if the servers that answer differ from this side in their use of TLS.
