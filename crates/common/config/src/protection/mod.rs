@@ -138,14 +138,18 @@ fn mistyped_provider(value: &str) -> Option<String> {
 /// A setting that has become part of other text, as after `export`, a missing line break or blank,
 /// or a damaged `-D`.
 fn setting_inside(text: &str, origin: &Origin, written: &Written) -> Option<Error> {
-    let parts = text.split('#').next()?.split(['=', ':']);
+    const SEPARATORS: [char; 2] = ['=', ':'];
+    let text = text.split('#').next()?;
     // In a flag, a bare name may be part of another program's options.
     let is_ours = |before: &str| {
         matches!(origin, Origin::File { .. })
             || ["keeper.", "java.security."].iter().any(|prefix| before.contains(prefix))
     };
-    let mut pairs = parts.clone().zip(parts.skip(1)).filter(|pair| is_ours(pair.0));
-    pairs.find_map(|(before, after)| {
+    // A value may contain separators too, as an IPv6 address does.
+    let pairs = text
+        .match_indices(SEPARATORS)
+        .map(|(at, _)| (text[..at].rsplit(SEPARATORS).next().unwrap_or_default(), &text[at + 1..]));
+    pairs.filter(|(before, _)| is_ours(before)).find_map(|(before, after)| {
         let inner = Line {
             name: example_name(spelling::at_end(before)?.name()),
             value: after.split_whitespace().next()?.to_owned(),

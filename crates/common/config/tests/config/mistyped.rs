@@ -37,6 +37,8 @@ fn a_name_without_effect_is_refused_with_the_right_one() {
         ("requireClientSASL=true", "sessionRequireClientSASLAuth"),
         ("sessionRequiredClientSaslAuthentication=true", "sessionRequireClientSASLAuth"),
         ("- sessionRequireClientSASLAuth: true", "sessionRequireClientSASLAuth at the start"),
+        ("export clientPortAddress=::1", "clientPortAddress at the start"),
+        ("export clientPortAddress=2001:db8::5", "clientPortAddress at the start"),
         ("-Dorg.apache.zookeeper.audit.enable=true", "-Dzookeeper.audit.enable"),
         ("-Djava.security.login.config=/jaas", "-Djava.security.auth.login.config"),
         ("-Djava.security.auth.login.config.file=/jaas", "-Djava.security.auth.login.config"),
