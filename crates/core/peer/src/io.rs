@@ -6,7 +6,7 @@ use membership::View;
 use proto::{EventKind, Id, OpCode, ServerId, SessionId, TxnRecord, Zxid};
 use tree::{EndedSnapshot, SnapshotPlan, WatcherId};
 use zab::disk::SnapshotOrigin;
-use zab::integrity::{Confirmation, EnsembleId, RepairReason};
+use zab::integrity::{EnsembleId, RepairReason};
 use zab::leader::{self, Item, LearnerId};
 use zab::wire::{FromLearner, Notification};
 use zab::{Epoch, ServerState, Timeline, learner, member};
@@ -279,7 +279,7 @@ pub enum StorageCommand {
     /// Persist that the history is untrusted.
     BeginRepair(RepairReason),
     /// Persist that the tree no longer counts as a copy.
-    ConfirmCopy(Confirmation),
+    ConfirmCopy,
     /// Truncate the log after `to`; zero empties the disk.
     Truncate {
         /// The last zxid to keep.
@@ -311,7 +311,7 @@ impl StorageCommand {
             | StorageCommand::Trial
             | StorageCommand::CurrentEpoch(_)
             | StorageCommand::EnsembleId(_)
-            | StorageCommand::ConfirmCopy(_)
+            | StorageCommand::ConfirmCopy
             | StorageCommand::BeginRepair(_) => false,
         }
     }

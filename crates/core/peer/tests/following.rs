@@ -143,7 +143,7 @@ impl Follower {
                         StorageCommand::CurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
                         StorageCommand::EnsembleId(id) => Durable::EnsembleId(id),
                         StorageCommand::Trial => Durable::Trial,
-                        StorageCommand::ConfirmCopy(by) => Durable::CopyConfirmed(by),
+                        StorageCommand::ConfirmCopy => Durable::CopyConfirmed,
                         StorageCommand::BeginRepair(why) => Durable::RepairBegun(why),
                         StorageCommand::Install { zxid, upto, .. } => {
                             assert_eq!(zxid, upto, "nothing follows the snapshots of these tests");

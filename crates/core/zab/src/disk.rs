@@ -3,7 +3,7 @@
 use proto::{ServerId, Zxid};
 
 use crate::Epoch;
-use crate::integrity::{Confirmation, EnsembleId, RepairReason};
+use crate::integrity::{EnsembleId, RepairReason};
 use crate::wire::ProposedTxn;
 use membership::View;
 
@@ -24,7 +24,7 @@ pub enum DiskCommand {
     /// truncation: one that follows it sets the files aside.
     BeginRepair(RepairReason),
     /// Persist that the tree no longer counts as a copy. Ordered with the epoch writes.
-    ConfirmCopy(Confirmation),
+    ConfirmCopy,
     /// Append to the log. Between the arrival of a snapshot and its installation: to the log
     /// that will belong to it, while the old history stays in effect.
     Append(ProposedTxn),
@@ -70,7 +70,7 @@ pub enum Durable {
     /// [`DiskCommand::BeginRepair`].
     RepairBegun(RepairReason),
     /// [`DiskCommand::ConfirmCopy`].
-    CopyConfirmed(Confirmation),
+    CopyConfirmed,
     /// The log up to here.
     Log {
         /// The last durable zxid.

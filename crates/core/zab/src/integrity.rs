@@ -121,17 +121,6 @@ pub struct RepairReason {
 /// [`Recovered::copy_of`] for a tree that may be a copy of any server's.
 pub const UNKNOWN_SOURCE: ServerId = ServerId(i64::MAX);
 
-/// Who has confirmed a tree that came by snapshot.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Confirmation {
-    /// A quorum has the same tree without having copied it from each other, so the replaced files
-    /// can be deleted.
-    Witnesses,
-    /// Every voter has the same tree, but too many have copied it. Only the replaced files could
-    /// still show an error.
-    Copies,
-}
-
 /// What the disk of a member holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Recovered {
@@ -163,9 +152,7 @@ impl Recovered {
                 self.integrity = Integrity::Intact;
             }
             Durable::EnsembleId(id) => self.ensemble = Some(id),
-            Durable::CopyConfirmed(_) | Durable::Truncated { to: Zxid::ZERO } => {
-                self.copy_of = None
-            }
+            Durable::CopyConfirmed | Durable::Truncated { to: Zxid::ZERO } => self.copy_of = None,
             Durable::RepairBegun(reason) => self.begin_repair(reason),
             Durable::Log { .. }
             | Durable::Truncated { .. }

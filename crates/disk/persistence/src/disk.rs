@@ -7,7 +7,7 @@ use storage::{Error, Incoming, Keep, RecoveryError, Result, copy_aside, set_asid
 use thiserror::Error;
 use tracing::{error, info, warn};
 use zab::disk::{Durable, SnapshotOrigin};
-use zab::integrity::{Confirmation, Integrity, RepairReason};
+use zab::integrity::{Integrity, RepairReason};
 
 use crate::state::StateStore;
 use crate::{Files, Loaded, Scope};
@@ -211,7 +211,7 @@ impl Disk {
             StorageCommand::BeginRepair(reason) => {
                 (self.persist(Durable::RepairBegun(reason))?, None)
             }
-            StorageCommand::ConfirmCopy(by) => (self.persist(Durable::CopyConfirmed(by))?, None),
+            StorageCommand::ConfirmCopy => (self.persist(Durable::CopyConfirmed)?, None),
             StorageCommand::Truncate { to, reload } => {
                 self.begin_log();
                 if !self.state.is_damaged() {
@@ -243,12 +243,6 @@ impl Disk {
         self.state.persist(change, durable).map_err(classify_error)?;
         match change {
             Durable::RepairBegun(reason) => self.repair_begun(reason),
-            Durable::CopyConfirmed(Confirmation::Witnesses) => {
-                if let Err(error) = storage::remove_unconfirmed(&*self.files.vfs, &self.files.dirs)
-                {
-                    warn!("{error}. These files are no longer needed; delete them");
-                }
-            }
             Durable::CurrentEpoch(epoch) if self.repairs() > repairs => {
                 self.damage = None;
                 warn!(
@@ -283,10 +277,9 @@ impl Disk {
             let folders = incoming.keep_old_history(keep, OUTSIDE_DATA).map_err(classify_error)?;
             match keep {
                 Keep::SetAside => warn_of_outside_data(&folders),
-                Keep::UntilConfirmed => info!(
-                    "The old files stay in {} until other servers have confirmed the leader's snapshot",
-                    names(&folders)
-                ),
+                Keep::UntilPurged => {
+                    info!("The old files stay in {} until they are purged", names(&folders))
+                }
             }
         }
         // The leader's history may diverge from this one at any point that is not committed.
@@ -309,10 +302,10 @@ impl Disk {
             None
         } else if origin.is_other_history || self.state.is_unsynchronized {
             Some(Keep::SetAside)
-        } else if origin.leader.is_none() || self.is_copy_beside(Keep::UntilConfirmed) {
+        } else if origin.leader.is_none() || self.is_copy_beside(Keep::UntilPurged) {
             None
         } else {
-            Some(Keep::UntilConfirmed)
+            Some(Keep::UntilPurged)
         }
     }
 

@@ -58,7 +58,7 @@ impl Files {
         logs.first().map(|log| log.zxid)
     }
 
-    /// The first transaction of each readable log that is followed by a log of a later epoch.
+    /// The first transaction of the latest readable logs that are followed by a log of a later epoch.
     pub(crate) fn logs_ending_epochs(&self) -> Vec<Zxid> {
         let logs = storage::logs(&*self.vfs, &self.dirs.log_dir()).unwrap_or_default();
         let ending = logs.windows(2).filter(|pair| pair[0].zxid.epoch() < pair[1].zxid.epoch());
@@ -68,7 +68,7 @@ impl Files {
                 LogReader::open(&*self.vfs, &pair[0].path, self.recovery.limits).ok()?;
             Some(reader.next().ok()??.zxid)
         };
-        ending.filter_map(first).collect()
+        ending.rev().filter_map(first).take(storage::EpochEnds::COUNT).collect()
     }
 
     /// Sends the snapshot at `zxid` to a learner.

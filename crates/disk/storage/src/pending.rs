@@ -69,7 +69,7 @@ impl Change {
                     return Some(Change::InstallSnapshot(name.to_owned()));
                 }
                 let is_named = |keep: &Keep| before.strip_suffix('-') == Some(keep.folder());
-                let keep = [Keep::SetAside, Keep::UntilConfirmed].into_iter().find(is_named)?;
+                let keep = [Keep::SetAside, Keep::UntilPurged].into_iter().find(is_named)?;
                 Some(Change::KeepAndInstall(keep, name.to_owned()))
             }
         }
@@ -180,7 +180,7 @@ mod tests {
             Change::SetAside,
             Change::InstallSnapshot("snapshot.1f.gz".to_owned()),
             Change::KeepAndInstall(Keep::SetAside, "snapshot.1f".to_owned()),
-            Change::KeepAndInstall(Keep::UntilConfirmed, "snapshot.1f".to_owned()),
+            Change::KeepAndInstall(Keep::UntilPurged, "snapshot.1f".to_owned()),
             Change::InstallLogs,
             Change::Truncate(Zxid(0x1_0000_000f)),
         ] {

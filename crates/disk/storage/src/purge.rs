@@ -10,7 +10,7 @@ use proto::jute::Limits;
 use crate::names::zxid_of;
 use crate::snapshot::{SnapshotReader, valid_snapshots};
 use crate::vfs::Vfs;
-use crate::{DataDirs, Error, NamedFile, Result, log, logs};
+use crate::{DataDirs, Error, Keep, NamedFile, Result, log, logs, remove_replaced};
 
 /// A purge keeps at least this many snapshots, as in Java.
 pub const RETAIN_MIN: usize = 3;
@@ -86,6 +86,13 @@ pub fn remove_before(
     // Snapshots first: as long as one is there, so are the logs after it.
     let snapshots = remove_below(vfs, &snap_dir, "snapshot", limit)?;
     let mut removed = remove_below(vfs, &log_dir, "log", first_log)?;
+    // These files are older than any snapshot.
+    if !snapshots.is_empty()
+        && let Err(error) = remove_replaced(vfs, dirs)
+    {
+        let path = snap_dir.join(Keep::UntilPurged.folder());
+        removed.push(Removed { path, modified_ms: 0, failure: Some(io::Error::other(error)) });
+    }
     removed.extend(snapshots);
     for dir in [&log_dir, &snap_dir] {
         vfs.sync_dir(dir).map_err(Error::io("sync", dir))?;

@@ -27,8 +27,8 @@ const COPY_STEP_BYTES: usize = 1 << 20;
 pub enum Keep {
     /// As a damaged one: it has transactions that the new one may lack.
     SetAside,
-    /// Until [`remove_unconfirmed`]: it is needed only if the snapshot turns out to be wrong.
-    UntilConfirmed,
+    /// Until it is purged, as in Java: it is needed only if the snapshot turns out to be wrong.
+    UntilPurged,
 }
 
 impl Keep {
@@ -36,7 +36,7 @@ impl Keep {
     pub fn folder(self) -> &'static str {
         match self {
             Keep::SetAside => FOLDER,
-            Keep::UntilConfirmed => "set-aside.unconfirmed",
+            Keep::UntilPurged => "set-aside.replaced",
         }
     }
 
@@ -50,7 +50,7 @@ impl Keep {
         if self == Keep::SetAside {
             return begin(vfs, dirs, reason);
         }
-        remove_unconfirmed(vfs, dirs)?;
+        remove_replaced(vfs, dirs)?;
         let folders: Vec<_> = both_dirs(dirs).iter().map(|dir| dir.join(self.folder())).collect();
         for folder in &folders {
             vfs.create_dir_all(folder).map_err(Error::io("create", folder))?;
@@ -69,9 +69,9 @@ impl Keep {
     }
 }
 
-/// Removes what was kept [until a snapshot is confirmed](Keep::UntilConfirmed).
-pub fn remove_unconfirmed(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
-    for folder in both_dirs(dirs).iter().map(|dir| dir.join(Keep::UntilConfirmed.folder())) {
+/// Removes what was kept [until it is purged](Keep::UntilPurged).
+pub fn remove_replaced(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
+    for folder in both_dirs(dirs).iter().map(|dir| dir.join(Keep::UntilPurged.folder())) {
         if vfs.metadata(&folder).is_ok() {
             remove_files(vfs, &folder, |_| true)?;
             vfs.remove_dir(&folder).map_err(Error::io("remove", &folder))?;

@@ -54,9 +54,12 @@ pub enum Condition {
 
 /// The last transactions of the 16 latest epochs that another one has followed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct EpochEnds([Zxid; 16]);
+pub struct EpochEnds([Zxid; Self::COUNT]);
 
 impl EpochEnds {
+    /// How many are kept.
+    pub const COUNT: usize = 16;
+
     /// A transaction of a later epoch follows `end`.
     pub fn push(&mut self, end: Zxid) {
         if end.counter() > 0 {

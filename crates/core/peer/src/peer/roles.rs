@@ -31,7 +31,7 @@ impl Peer {
             }
             member::Input::Durable(durable) => {
                 self.ensemble_mut().history.note_durable(*durable);
-                if let Durable::CopyConfirmed(_) = durable {
+                if let Durable::CopyConfirmed = durable {
                     self.report_digests(tree);
                 }
             }
@@ -309,7 +309,7 @@ impl Peer {
                 self.ensemble_mut().history.truncate(to, tree.last_processed())
             }
             DiskCommand::InstallSnapshot { zxid, upto, origin } => self.install(zxid, upto, origin),
-            DiskCommand::ConfirmCopy(by) => StorageCommand::ConfirmCopy(by),
+            DiskCommand::ConfirmCopy => StorageCommand::ConfirmCopy,
             DiskCommand::PersistView(view) => {
                 return self.emit_after_log(Output::PersistView(view));
             }

@@ -378,7 +378,7 @@ impl Leader {
             Durable::Truncated { .. } | Durable::Snapshot { .. } => {}
             Durable::EnsembleId(_)
             | Durable::RepairBegun(_)
-            | Durable::CopyConfirmed(_)
+            | Durable::CopyConfirmed
             | Durable::Trial => {}
         }
     }

@@ -533,7 +533,7 @@ impl Learner {
                 self.history_advanced();
             }
             Durable::Trial => self.wait.disk_trial_passed(),
-            Durable::EnsembleId(_) | Durable::RepairBegun(_) | Durable::CopyConfirmed(_) => {}
+            Durable::EnsembleId(_) | Durable::RepairBegun(_) | Durable::CopyConfirmed => {}
         }
     }
 

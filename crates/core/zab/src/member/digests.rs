@@ -13,7 +13,7 @@ use super::machine::{Member, Role};
 use super::{Notice, Output};
 use crate::ZabState;
 use crate::disk::DiskCommand;
-use crate::integrity::{Cause, Confirmation, EnsembleId, Integrity};
+use crate::integrity::{Cause, EnsembleId, Integrity};
 use crate::leader::Doubts;
 
 /// How long a server waits for the digests of the others. It accepts no clients meanwhile.
@@ -165,7 +165,7 @@ impl Member {
     }
 
     /// Whether another digest of that voter is a dispute, and not another history with the same
-    /// zxids. A voter that merely has another history reports no mismatch with it.
+    /// zxids. A mismatch in its own log shows that a tree is wrong, whichever history that is.
     fn can_dispute(&self, voter: ServerId) -> bool {
         let Some(status) = self.peers.last(voter).and_then(|report| report.status.as_ref()) else {
             return false;
@@ -183,17 +183,15 @@ impl Member {
         if self.zab_state() != ZabState::Broadcast || self.verification.has_failed_check {
             return;
         }
-        let confirmation =
-            if comparison.agreed().is_some() || self.verification.digests.are_disabled {
-                Confirmation::Witnesses
-            } else if self.quorums.voters().into_iter().all(|voter| comparison.agrees_with(voter)) {
-                Confirmation::Copies
-            } else {
-                return;
-            };
+        let is_confirmed = comparison.agreed().is_some()
+            || self.verification.digests.are_disabled
+            || self.quorums.voters().into_iter().all(|voter| comparison.agrees_with(voter));
+        if !is_confirmed {
+            return;
+        }
         self.repairs.confirmed();
         if self.recovered.copy_of.take().is_some() {
-            self.outputs.push_back(Output::Disk(DiskCommand::ConfirmCopy(confirmation)));
+            self.outputs.push_back(Output::Disk(DiskCommand::ConfirmCopy));
         }
     }
 

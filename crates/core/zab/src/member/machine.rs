@@ -293,7 +293,7 @@ impl Member {
 
     fn durable(&mut self, now_ms: i64, durable: Durable, history: &dyn History) {
         self.recovered.note(durable);
-        if let Durable::CopyConfirmed(_) = durable {
+        if let Durable::CopyConfirmed = durable {
             self.send_status_to_voters(false, history);
         }
         match &mut self.role {

@@ -89,7 +89,7 @@ impl LearnerWithDisk {
         Some(match command {
             DiskCommand::PersistAcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
             DiskCommand::PersistCurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
-            DiskCommand::ConfirmCopy(by) => Durable::CopyConfirmed(by),
+            DiskCommand::ConfirmCopy => Durable::CopyConfirmed,
             DiskCommand::InstallSnapshot { upto, .. } => Durable::Snapshot { upto },
             DiskCommand::Append(txn) => {
                 assert!(self.log_end < txn.zxid, "{} follows {}", txn.zxid, self.log_end);

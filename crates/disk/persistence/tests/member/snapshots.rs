@@ -3,11 +3,11 @@
 use persistence::SnapshotJob;
 use proto::ServerId;
 use zab::disk::SnapshotOrigin;
-use zab::integrity::{Cause, Confirmation, RepairReason};
+use zab::integrity::{Cause, RepairReason};
 
 use super::*;
 
-const UNCONFIRMED_LOG: &str = "/data/version-2/set-aside.unconfirmed/log.100000001";
+const REPLACED_LOG: &str = "/data/version-2/set-aside.replaced/log.100000001";
 const LEADER: Option<ServerId> = Some(ServerId(3));
 
 /// Writes a snapshot whose stated digest is off by `error`; returns the digest of its nodes.
@@ -42,22 +42,30 @@ fn a_snapshot_that_contradicts_its_digest_is_not_written() {
 }
 
 #[test]
-fn replaced_files_stay_until_witnesses_confirm_the_copy() {
-    for (by, are_kept) in [(Confirmation::Witnesses, false), (Confirmation::Copies, true)] {
-        let (vfs, mut disk) = ten_writes();
-        for _ in 0..3 {
-            let install = receive(&vfs, &mut disk, false);
-            disk.execute(install).unwrap();
-        }
-        assert!(vfs.read(UNCONFIRMED_LOG).is_ok());
-        disk.execute(StorageCommand::ConfirmCopy(by)).unwrap();
-        assert_eq!((vfs.read(UNCONFIRMED_LOG).is_ok(), start(&vfs).1.copy_of), (are_kept, None));
+fn replaced_files_stay_until_a_later_snapshot_is_purged() {
+    let (vfs, mut disk) = ten_writes();
+    for _ in 0..3 {
+        let install = receive(&vfs, &mut disk, false);
+        disk.execute(install).unwrap();
     }
+    disk.execute(StorageCommand::ConfirmCopy).unwrap();
+    let files = files(&vfs);
+    for counter in 11..=13 {
+        storage::purge(&vfs, &files.dirs, 3, files.recovery.limits).unwrap();
+        assert!(vfs.read(REPLACED_LOG).is_ok(), "{counter}");
+        let zxid = Zxid::new(1, counter);
+        disk.append(zxid, &error_txn(zxid)).unwrap();
+        disk.commit().unwrap();
+        write_snapshot(&files, 0).unwrap();
+    }
+    storage::purge(&vfs, &files.dirs, 3, files.recovery.limits).unwrap();
+    assert!(vfs.read(REPLACED_LOG).is_err());
+    assert_eq!(start(&vfs).1.copy_of, None);
 }
 
 #[test]
 fn a_crash_neither_loses_the_old_files_nor_hides_the_copy() {
-    for (is_other_history, kept) in [(false, UNCONFIRMED_LOG), (true, KEPT_LOG)] {
+    for (is_other_history, kept) in [(false, REPLACED_LOG), (true, KEPT_LOG)] {
         for call in 0.. {
             let (vfs, mut disk) = ten_writes();
             let install = receive(&vfs, &mut disk, is_other_history);

@@ -5,7 +5,7 @@ use std::fmt;
 use membership::View;
 use proto::Zxid;
 use zab::disk::{Durable, SnapshotOrigin};
-use zab::integrity::{Confirmation, EnsembleId, Integrity, Recovered, UNKNOWN_SOURCE};
+use zab::integrity::{EnsembleId, Integrity, Recovered, UNKNOWN_SOURCE};
 use zab::{Epoch, ReplayLimits, Timeline};
 
 use super::tree::{Entry, Tree, Values};
@@ -92,8 +92,8 @@ pub struct Disk {
     pub state: Recovered,
     /// The values in the two folders of files that were set aside, the newer first.
     set_aside: [Option<Values>; 2],
-    /// The values in the files that are kept until a snapshot is confirmed.
-    unconfirmed: Option<Values>,
+    /// The values in the files that a snapshot has replaced.
+    replaced: Option<Values>,
     is_unsynchronized: bool,
     is_incomplete: bool,
 }
@@ -105,7 +105,7 @@ impl Disk {
             view,
             state: Recovered { integrity: Integrity::New, ..Recovered::default() },
             set_aside: [None; 2],
-            unconfirmed: None,
+            replaced: None,
             is_unsynchronized: false,
             is_incomplete: false,
         }
@@ -146,7 +146,7 @@ impl Disk {
     }
 
     pub fn values(&self) -> Values {
-        let kept = self.set_aside.into_iter().chain([self.unconfirmed]).flatten();
+        let kept = self.set_aside.into_iter().chain([self.replaced]).flatten();
         kept.fold(self.files.values(), |all, it| all | it)
     }
 
@@ -165,7 +165,6 @@ impl Disk {
                 self.is_unsynchronized = false;
                 self.is_incomplete = false;
             }
-            Durable::CopyConfirmed(Confirmation::Witnesses) => self.unconfirmed = None,
             _ => {}
         }
         self.state.note(change);
@@ -196,8 +195,8 @@ impl Disk {
         if !self.is_damaged() && self.files.last() > Zxid::ZERO {
             if origin.is_other_history || self.is_unsynchronized {
                 self.set_files_aside();
-            } else if origin.leader.is_some() && !self.is_copy_beside(self.unconfirmed) {
-                self.unconfirmed = Some(self.files.values());
+            } else if origin.leader.is_some() && !self.is_copy_beside(self.replaced) {
+                self.replaced = Some(self.files.values());
             }
         }
         self.begin_replacement(incoming.last());
@@ -232,14 +231,14 @@ impl Disk {
 
 impl fmt::Debug for Disk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Disk { files, view, state, set_aside, unconfirmed, is_unsynchronized, is_incomplete } =
+        let Disk { files, view, state, set_aside, replaced, is_unsynchronized, is_incomplete } =
             self;
         let Recovered { position, integrity, ensemble, copy_of } = state;
         let lists = [view.committed().version(), view.last_seen().version()];
         let id = ensemble.map(|id| (id.value, id.is_confirmed));
         write!(f, "{integrity:?} epochs={}/{} ", position.accepted, position.current)?;
         write!(f, "committed={} copy_of={copy_of:?} {files:?} ", position.committed)?;
-        write!(f, "aside={set_aside:?} unconfirmed={unconfirmed:?} lists={lists:x?} id={id:?} ")?;
+        write!(f, "aside={set_aside:?} replaced={replaced:?} lists={lists:x?} id={id:?} ")?;
         write!(f, "unsynchronized={is_unsynchronized} incomplete={is_incomplete}")
     }
 }

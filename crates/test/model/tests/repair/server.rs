@@ -291,7 +291,7 @@ impl Server {
             DiskCommand::PersistCurrentEpoch(it) => self.disk.persist(Durable::CurrentEpoch(it)),
             DiskCommand::PersistEnsembleId(it) => self.disk.persist(Durable::EnsembleId(it)),
             DiskCommand::Trial => Durable::Trial,
-            DiskCommand::ConfirmCopy(by) => self.disk.persist(Durable::CopyConfirmed(by)),
+            DiskCommand::ConfirmCopy => self.disk.persist(Durable::CopyConfirmed),
             DiskCommand::BeginRepair(reason) => {
                 env.observed.repair_begun(self.id, reason.cause);
                 self.disk.persist(Durable::RepairBegun(reason))

@@ -156,9 +156,9 @@ impl Drive {
     }
 
     /// The tree of the files that a leader's snapshot has replaced, while they are kept.
-    pub(crate) fn unconfirmed_tree(&self) -> Option<DataTree> {
+    pub(crate) fn replaced_tree(&self) -> Option<DataTree> {
         let (snap_dir, log_dir) = (self.files.dirs.snap_dir(), self.files.dirs.log_dir());
-        let folder = Keep::UntilConfirmed.folder();
+        let folder = Keep::UntilPurged.folder();
         let snapshots = storage::snapshots(&self.vfs, &snap_dir.join(folder)).ok()?;
         let logs = storage::logs(&self.vfs, &log_dir.join(folder)).ok()?;
         let copy = MemVfs::new();

@@ -265,8 +265,8 @@ impl Drive {
                 What::DiskCommand(StorageCommand::EnsembleId(id)) => {
                     record.note(Durable::EnsembleId(id))
                 }
-                What::DiskCommand(StorageCommand::ConfirmCopy(by)) => {
-                    record.note(Durable::CopyConfirmed(by))
+                What::DiskCommand(StorageCommand::ConfirmCopy) => {
+                    record.note(Durable::CopyConfirmed)
                 }
                 What::DiskCommand(StorageCommand::BeginRepair(why)) => {
                     record.note(Durable::RepairBegun(why))

@@ -114,8 +114,9 @@ impl World {
             }
             Item::Snapshot { zxid } => {
                 self.syncs[2] += 1;
-                self.has_copied_disputed_tree |=
-                    self.machines[&id].member().is_some_and(Member::is_disputed);
+                if let Some(open) = self.network.links.get(&link) {
+                    self.note_copy(id, open.learner);
+                }
                 self.note(format_args!("{id} sends a snapshot of {zxid} to {link}"));
                 match self.machines[&id].disk.pack(zxid) {
                     Ok(transfer) => {

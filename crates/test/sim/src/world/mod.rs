@@ -94,10 +94,7 @@ pub(crate) struct World {
     diverged: BTreeSet<ServerId>,
     /// Whether one ever was.
     has_wrong_digests: bool,
-    /// Whether a leader has sent a snapshot while it knew of a dispute.
-    has_copied_disputed_tree: bool,
-    /// Whether every server has the wrong tree, and the right one is only among replaced files.
-    is_right_tree_set_aside: bool,
+    wrong_copies: disputes::WrongCopies,
     /// Servers for whose data a member of an ensemble without nodes has given up its own.
     bringing_data: BTreeSet<ServerId>,
 }
@@ -219,8 +216,7 @@ impl World {
             grant: None,
             diverged: BTreeSet::new(),
             has_wrong_digests: false,
-            has_copied_disputed_tree: false,
-            is_right_tree_set_aside: false,
+            wrong_copies: disputes::WrongCopies::default(),
             bringing_data: BTreeSet::new(),
             knobs,
         };

@@ -2,7 +2,7 @@
 
 use config::Size;
 use storage::vfs::OsVfs;
-use storage::{DataDirs, NamedFile};
+use storage::{DataDirs, Keep, NamedFile};
 
 use crate::system::{self, Volume};
 
@@ -12,6 +12,8 @@ pub(crate) struct DiskUsage {
     pub(crate) snapshots: Vec<NamedFile>,
     /// The logs, oldest first. The one that is being written counts without its padding.
     pub(crate) logs: Vec<NamedFile>,
+    /// The bytes of the snapshots and of the logs that a leader's snapshot has replaced.
+    pub(crate) replaced_bytes: (u64, u64),
     /// What was logged since the last snapshot began.
     pub(crate) logged_bytes: u64,
     /// The volume of the snapshots; `None` if the system does not tell.
@@ -50,7 +52,14 @@ impl DiskUsage {
     pub(super) fn read(dirs: &DataDirs) -> Result<Self, storage::Error> {
         let snap_dir = dirs.snap_dir();
         let log_dir = dirs.log_dir();
+        let replaced = Keep::UntilPurged.folder();
+        // The folders are usually missing.
+        let replaced_bytes = (
+            total_bytes(&storage::snapshots(&OsVfs, &snap_dir.join(replaced)).unwrap_or_default()),
+            total_bytes(&storage::logs(&OsVfs, &log_dir.join(replaced)).unwrap_or_default()),
+        );
         Ok(DiskUsage {
+            replaced_bytes,
             snapshots: storage::snapshots(&OsVfs, &snap_dir)?,
             logs: storage::logs(&OsVfs, &log_dir)?,
             logged_bytes: 0,
@@ -79,8 +88,7 @@ impl DiskUsage {
     pub(crate) fn bytes_from(&self, first: usize) -> (u64, u64) {
         let zxid = self.snapshots.get(first).filter(|_| first > 0).map(|file| file.zxid);
         let first_log = self.logs.partition_point(|log| Some(log.zxid) <= zxid).saturating_sub(1);
-        let sum = |files: &[NamedFile]| files.iter().map(|file| file.len).sum();
-        (sum(&self.snapshots[first..]), sum(&self.logs[first_log..]))
+        (total_bytes(&self.snapshots[first..]), total_bytes(&self.logs[first_log..]))
     }
 
     /// When the oldest snapshot was written from which the logs lead on, ms since 1970.
@@ -94,4 +102,8 @@ impl DiskUsage {
         let oldest = self.snapshots.iter().find(is_continued).or(self.snapshots.last());
         oldest.map(|snapshot| snapshot.modified_ms)
     }
+}
+
+fn total_bytes(files: &[NamedFile]) -> u64 {
+    files.iter().map(|file| file.len).sum()
 }

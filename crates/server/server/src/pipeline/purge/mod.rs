@@ -12,7 +12,7 @@ use persistence::Files;
 use proto::Zxid;
 use storage::vfs::{OsVfs, Vfs};
 use storage::{DataDirs, NamedFile, RETAIN_MIN};
-use tracing::{error, info, warn};
+use tracing::{debug, error, info, warn};
 
 use self::plan::Plan;
 use super::core::CoreHandle;
@@ -80,6 +80,9 @@ impl PurgeThread {
         let was_full = shared.disk.take_full();
         let plan = Plan::new(&shared.config.purge, usage, was_full);
         shared.disk.wake_every(plan.wake_bytes);
+        if plan.removes_replaced {
+            remove_replaced(&self.files.dirs, &shared.disk);
+        }
         if plan.wants_snapshot {
             self.ask_for_snapshot();
         }
@@ -179,10 +182,22 @@ pub(crate) fn purge_if_full(config: &Config, dirs: &DataDirs, was_full: bool) {
     let Ok(usage) = disk.usage(dirs) else { return };
     let mut volumes = [usage.snap_volume, usage.log_volume].into_iter().flatten();
     let is_full = was_full || volumes.any(|volume| volume.free_bytes < START_MIN_BYTES);
-    let removed = Plan::new(&config.purge, &usage, is_full).removed;
+    let Plan { removed, removes_replaced, .. } = Plan::new(&config.purge, &usage, is_full);
+    if is_full && removes_replaced {
+        remove_replaced(dirs, &disk);
+    }
     if is_full && removed > 0 {
         info!("Disk space is short: purging before the start");
         purge(config, dirs, &disk, usage.snapshots.len() - removed, || None);
+    }
+}
+
+fn remove_replaced(dirs: &DataDirs, disk: &DiskStatus) {
+    let _alone = disk.lock_removal();
+    match storage::remove_replaced(&OsVfs, dirs) {
+        Ok(()) => info!("Purged the files that a leader's snapshot had replaced, to make room"),
+        // It is tried again every second.
+        Err(error) => debug!("Cannot purge: {error}"),
     }
 }
 

@@ -25,6 +25,8 @@ pub(super) struct Plan {
     pub(super) removed: usize,
     /// Whether autopurge, and not the limit, has decided how many snapshots go.
     pub(super) is_for_space: bool,
+    /// Whether the files go that a leader's snapshot has replaced.
+    pub(super) removes_replaced: bool,
     pub(super) wants_snapshot: bool,
     /// See [`crate::observe::disk::DiskStatus::wake_every`].
     pub(super) wake_bytes: u64,
@@ -39,14 +41,17 @@ impl Plan {
         let budget = config.disk_limit.and_then(|limit| usage.budget(limit));
         let smallest = volume_bytes.into_iter().chain(budget.map(Budget::bytes)).min();
         let mut plan = Plan { wake_bytes: smallest.unwrap_or(0) / WAKE_DIVISOR, ..Plan::default() };
+        let (snapshots, logs) = usage.bytes_from(0);
+        let (replaced_snapshots, replaced_logs) = usage.replaced_bytes;
+        let mut needs_room = false;
         if let Some(budget) = budget {
+            needs_room = !budget.fits((snapshots + replaced_snapshots, logs + replaced_logs));
             let candidates: Vec<_> = (0..count.saturating_sub(RETAIN_MIN)).collect();
             plan.removed =
                 candidates.partition_point(|first| !budget.fits(usage.bytes_from(*first)));
             plan.wants_snapshot = needs_snapshot(usage, budget, snapshot_bytes);
         }
         if config.interval.is_some() {
-            let (snapshots, logs) = usage.bytes_from(0);
             let short_bytes = |volume: Volume| {
                 (volume.total_bytes / SHORT_DIVISOR).min((snapshots + logs).max(AMPLE_BYTES))
             };
@@ -56,8 +61,9 @@ impl Plan {
             let short_log_volume =
                 usage.log_volume.filter(|volume| volume.free_bytes < short_bytes(*volume));
             let unwanted = count.saturating_sub(config.snap_retain_count as usize);
-            if (was_full || is_snap_short || short_log_volume.is_some()) && unwanted > plan.removed
-            {
+            let is_short = was_full || is_snap_short || short_log_volume.is_some();
+            needs_room |= is_short;
+            if is_short && unwanted > plan.removed {
                 plan.removed = unwanted;
                 plan.is_for_space = true;
             }
@@ -70,6 +76,7 @@ impl Plan {
                     usage.logged_bytes > (room / (2 * LOGS_KEPT)).max(snapshot_bytes);
             }
         }
+        plan.removes_replaced = needs_room && replaced_snapshots + replaced_logs > 0;
         // A snapshot must not take the last space from the log.
         plan.wants_snapshot &=
             usage.snap_volume.is_none_or(|volume| volume.free_bytes > 2 * snapshot_bytes);
@@ -119,10 +126,23 @@ mod tests {
         DiskUsage {
             snapshots: (0..10).map(|number| file(10 * number, 100)).collect(),
             logs: (0..10).map(|number| file(10 * number + 1, 1000)).collect(),
+            replaced_bytes: (0, 0),
             logged_bytes: 1000,
             snap_volume: volume(1, snap_free),
             log_volume: volume(2, log_free),
         }
+    }
+
+    #[test]
+    fn replaced_files_go_early_only_if_room_is_needed() {
+        let removes = |config: &Purge, free| {
+            let usage = DiskUsage { replaced_bytes: (100, 900), ..usage(free, free) };
+            Plan::new(config, &usage, false).removes_replaced
+        };
+        assert!(!removes(&AUTO, 50_000) && removes(&AUTO, 100));
+        assert!(!removes(&OFF, 100));
+        assert!(!removes(&limit(Size::Bytes(12_000)), 50_000));
+        assert!(removes(&limit(Size::Bytes(11_999)), 50_000));
     }
 
     fn removed(config: &Purge, usage: &DiskUsage, was_full: bool) -> usize {
