@@ -433,10 +433,12 @@ impl Step<'_> {
         let session = self.header.client_id;
         self.delete_all(paths.unwrap_or_default());
         // Old logs have no path list, nor has a session whose paths exceed a record.
-        let mut rest: Vec<Arc<str>> = Vec::new();
-        self.tree.each_ephemeral(session, |path, _| rest.push(path.into()));
+        let mut rest: Vec<(Zxid, Arc<str>)> = Vec::new();
+        let tree = &*self.tree;
+        tree.each_ephemeral(session, |path, id| rest.push((tree.arena[id.0].czxid, path.into())));
+        // The order of creation is the same on every server, and mostly that of the nodes in memory.
         rest.sort_unstable();
-        self.delete_all(&rest);
+        self.delete_all(&Vec::from_iter(rest.into_iter().map(|(_, path)| path)));
         self.tree.owners.close(session);
     }
 

@@ -195,10 +195,7 @@ impl Peer {
         let header = TxnHeader { client_id: session, cxid, zxid, time_ms, op: txn.op().code() };
         let has_writer = self.settings.records_writers && txn.may_have_writer();
         let writer = if has_writer { self.writers.of(ids, &self.rules) } else { None };
-        let mut record = TxnRecord { header, txn, digest: self.digest(tree), writer };
-        if matches!(record.txn, Txn::Error { .. }) {
-            record.digest = None;
-        }
+        let mut record = TxnRecord { header, digest: self.digest(tree, &txn), txn, writer };
         if !self.log(tree, &mut record, unreadable) {
             // The leader has stepped down, so the transaction is dropped.
             return self.outstanding.roll_back();
@@ -259,8 +256,14 @@ impl Peer {
         }
     }
 
-    fn digest(&self, tree: &DataTree) -> Option<TxnDigest> {
-        self.settings.digest.then(|| TxnDigest {
+    fn digest(&self, tree: &DataTree, txn: &Txn) -> Option<TxnDigest> {
+        let has_digest = match txn {
+            Txn::Error { .. } => false,
+            // Java would read the digest as the paths that it expects, and stop.
+            Txn::CloseSession { paths: None } => !self.settings.close_session_txn,
+            _ => true,
+        };
+        (self.settings.digest && has_digest).then(|| TxnDigest {
             version: TxnDigest::VERSION,
             tree_digest: self.outstanding.digest(tree),
         })
@@ -294,10 +297,8 @@ impl Peer {
 
     fn shrink(&mut self, tree: &DataTree, record: &mut TxnRecord, too_large: ErrorCode) {
         if let Txn::CloseSession { paths } = &mut record.txn {
-            // Readers then take the ephemerals from their tree, as before release 3.6. Java would
-            // read a digest as the paths, and stop.
             *paths = None;
-            record.digest = None;
+            record.digest = self.digest(tree, &record.txn);
             return;
         }
         self.outstanding.roll_back();

@@ -1,14 +1,14 @@
 //! The tree as it will be once all proposals are applied, so that a write can be checked while
 //! earlier ones still wait for their commit.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::BuildHasher;
 use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashTable;
 use proto::{AclList, Data, SessionId, StatPersisted, Zxid, path};
-use tree::{DataTree, node_digest, node_digest_with_stat};
+use tree::{DataTree, NodeId, node_digest, node_digest_with_stat};
 
 /// A queue that a large transaction has grown beyond this is freed when it is empty.
 const KEPT_CAPACITY: usize = 1 << 15;
@@ -42,6 +42,7 @@ pub(crate) struct Outstanding {
     changes: Changes,
     /// The changed nodes that will be ephemeral, by owner.
     owned: BTreeSet<(i64, Arc<str>)>,
+    ending: EndingSessions,
     /// The changed nodes that will exist. It is kept from the first recursive removal on, until
     /// nothing is outstanding.
     sorted: Option<BTreeSet<Arc<str>>>,
@@ -121,10 +122,43 @@ impl Changes {
     }
 }
 
+/// The sessions whose end is proposed. Their ephemerals in the tree will be gone, and have no
+/// [`Change`] for that: a session can own millions.
+#[derive(Debug, Default)]
+struct EndingSessions {
+    queue: VecDeque<(Zxid, SessionId)>,
+    sessions: BTreeSet<SessionId>,
+}
+
+impl EndingSessions {
+    fn push(&mut self, zxid: Zxid, session: SessionId) {
+        self.queue.push_back((zxid, session));
+        self.sessions.insert(session);
+    }
+
+    fn own(&self, tree: &DataTree, id: NodeId) -> bool {
+        !self.sessions.is_empty()
+            && self.sessions.contains(&SessionId(tree.node(id).persisted().ephemeral_owner))
+    }
+
+    fn truncate(&mut self, len: usize) {
+        for (_, session) in self.queue.drain(len..) {
+            self.sessions.remove(&session);
+        }
+    }
+
+    fn applied(&mut self, upto: Zxid) {
+        while let Some((_, session)) = self.queue.pop_front_if(|(zxid, _)| *zxid <= upto) {
+            self.sessions.remove(&session);
+        }
+    }
+}
+
 #[derive(Debug)]
 struct Undo {
     /// The number of the transaction's first change.
     first: usize,
+    ending_sessions: usize,
     digest: i64,
 }
 
@@ -133,6 +167,7 @@ impl Outstanding {
         Outstanding {
             changes: Changes::default(),
             owned: BTreeSet::new(),
+            ending: EndingSessions::default(),
             sorted: None,
             digest: 0,
             with_digest,
@@ -146,7 +181,7 @@ impl Outstanding {
         if let Some(change) = self.changes.get(path) {
             return change.state.clone();
         }
-        let node = tree.node(tree.find(path)?);
+        let node = tree.node(self.find_unchanged(tree, path)?);
         Some(NodeState {
             stat: node.persisted(),
             child_count: node.child_count() as i64,
@@ -161,8 +196,13 @@ impl Outstanding {
     pub(crate) fn exists(&self, tree: &DataTree, path: &str) -> bool {
         match self.changes.get(key(path)) {
             Some(change) => change.state.is_some(),
-            None => tree.find(path).is_some(),
+            None => self.find_unchanged(tree, path).is_some(),
         }
+    }
+
+    /// The node at a path that has no change.
+    fn find_unchanged(&self, tree: &DataTree, path: &str) -> Option<NodeId> {
+        tree.find(path).filter(|id| !self.ending.own(tree, *id))
     }
 
     /// The node `top`, which will exist and is not the root, and all below it, with everything
@@ -201,7 +241,7 @@ impl Outstanding {
             }
             for id in tree.child_ids(parent) {
                 let path = Arc::<str>::from(format!("{parent_path}/{}", tree.node(id).name()));
-                if changes.get(&path).is_none() {
+                if changes.get(&path).is_none() && !self.ending.own(tree, id) {
                     add(path.clone())?;
                 }
                 if tree.node(id).child_count() > 0 {
@@ -256,31 +296,43 @@ impl Outstanding {
     }
 
     /// The nodes of `session`, proposed ones included, go with the transaction `zxid`. Returns their
-    /// paths, sorted. The cost is independent of other proposals: the sessions of a whole data centre
-    /// may end in one tick.
+    /// paths, sorted, unless those have more than `max_bytes`. The cost is independent of other
+    /// proposals: the sessions of a whole data centre may end in one tick.
     pub(crate) fn delete_ephemerals(
         &mut self,
         tree: &DataTree,
         zxid: Zxid,
         session: SessionId,
-    ) -> Vec<Arc<str>> {
-        let nodes = self.ephemerals(tree, session);
-        self.changes.queue.reserve(nodes.len() + 1);
-        for siblings in
-            nodes.chunk_by(|(one, _), (other, _)| path::parent(one) == path::parent(other))
-        {
-            let Some(parent_path) = path::parent(&siblings[0].0) else { continue };
-            let Some(parent) = self.state(tree, parent_path) else { continue };
-            self.change(tree, zxid, parent_path.into(), parent, |parent| {
-                parent.child_count -= siblings.len() as i64;
+        max_bytes: usize,
+    ) -> Option<Vec<Arc<str>>> {
+        let mut deleted = Deleted::new(max_bytes);
+        if tree.ephemeral_count_of(session) > 0 && !self.ending.sessions.contains(&session) {
+            tree.each_ephemeral(session, |path, id| {
+                // A node that another session deleted and recreated belongs to that session.
+                if self.changes.get(path).is_none() {
+                    deleted.add(path, tree.node(id).digest());
+                }
+            });
+            self.ending.push(zxid, session);
+        }
+        let changed = Vec::from_iter(self.changed_ephemerals(session).cloned());
+        for path in &changed {
+            deleted.add(path, self.state(tree, path).map_or(0, |node| node.digest));
+        }
+        for (parent_path, count) in deleted.by_parent {
+            let Some(parent) = self.state(tree, &parent_path) else { continue };
+            self.change(tree, zxid, parent_path, parent, |parent| {
+                parent.child_count -= count;
                 parent.stat.pzxid = zxid;
             });
-            for (path, digest) in siblings {
-                self.advance_digest(tree, -digest);
-                self.insert(zxid, path.clone(), None);
-            }
         }
-        nodes.into_iter().map(|(path, _)| path).collect()
+        self.advance_digest(tree, -deleted.digest);
+        for path in changed {
+            self.insert(zxid, path, None);
+        }
+        let mut paths = deleted.paths?;
+        paths.sort_unstable();
+        Some(paths)
     }
 
     /// The node at `path`, whose state is `state`, goes with the transaction `zxid`.
@@ -302,28 +354,18 @@ impl Outstanding {
         if self.changes.queue.is_empty() { tree.digest() } else { self.digest }
     }
 
-    /// The nodes that `session` will own, sorted, with their digests.
-    fn ephemerals(&self, tree: &DataTree, session: SessionId) -> Vec<(Arc<str>, i64)> {
-        let mut nodes = Vec::new();
-        tree.each_ephemeral(session, |path, id| {
-            // A node that another session deleted and recreated belongs to that session.
-            if self.changes.get(path).is_none() {
-                nodes.push((Arc::from(path), tree.node(id).digest()));
-            }
-        });
-        let proposed = self.owned.range((session.0, Arc::default())..);
-        let proposed = proposed.take_while(|(owner, _)| *owner == session.0);
-        let with_digest = |path: &Arc<str>| Some((path.clone(), self.state(tree, path)?.digest));
-        nodes.extend(proposed.filter_map(|(_, path)| with_digest(path)));
-        nodes.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
-        nodes
+    /// The nodes with a change that `session` will own.
+    fn changed_ephemerals(&self, session: SessionId) -> impl Iterator<Item = &Arc<str>> {
+        let from = self.owned.range((session.0, Arc::default())..);
+        from.take_while(move |(owner, _)| *owner == session.0).map(|(_, path)| path)
     }
 
     /// Starts recording changes for rollback.
     pub(crate) fn begin(&mut self, tree: &DataTree) {
         assert!(self.undo.is_none(), "one transaction is prepared at a time");
         let first = self.changes.first + self.changes.queue.len();
-        self.undo = Some(Undo { first, digest: self.digest(tree) });
+        let ending_sessions = self.ending.queue.len();
+        self.undo = Some(Undo { first, ending_sessions, digest: self.digest(tree) });
     }
 
     /// The changes since [`Outstanding::begin`] stay.
@@ -340,6 +382,7 @@ impl Outstanding {
             self.update_sets(Some(number), replaced);
             self.changes.queue.pop_back();
         }
+        self.ending.truncate(undo.ending_sessions);
         self.digest = undo.digest;
     }
 
@@ -353,6 +396,7 @@ impl Outstanding {
             self.changes.queue.pop_front();
             self.changes.first += 1;
         }
+        self.ending.applied(zxid);
         if self.changes.queue.is_empty() {
             self.sorted = None;
             if self.changes.queue.capacity() > KEPT_CAPACITY {
@@ -412,6 +456,39 @@ impl Outstanding {
     }
 }
 
+/// What the end of a session deletes.
+struct Deleted {
+    /// `None` once they have more bytes than were allowed.
+    paths: Option<Vec<Arc<str>>>,
+    bytes_left: usize,
+    /// How many children each parent loses.
+    by_parent: BTreeMap<Arc<str>, i64>,
+    digest: i64,
+}
+
+impl Deleted {
+    fn new(max_bytes: usize) -> Self {
+        let (paths, by_parent) = (Some(Vec::new()), BTreeMap::new());
+        Deleted { paths, bytes_left: max_bytes, by_parent, digest: 0 }
+    }
+
+    fn add(&mut self, path: &str, digest: i64) {
+        self.digest += digest;
+        let parent = path::parent(path).unwrap_or_default();
+        match self.by_parent.get_mut(parent) {
+            Some(count) => *count += 1,
+            None => _ = self.by_parent.insert(parent.into(), 1),
+        }
+        match (&mut self.paths, self.bytes_left.checked_sub(path.len())) {
+            (Some(paths), Some(left)) => {
+                paths.push(path.into());
+                self.bytes_left = left;
+            }
+            _ => self.paths = None,
+        }
+    }
+}
+
 /// The root goes by the empty path, so that both of its names mean one record.
 fn key(path: &str) -> &str {
     if path == "/" { "" } else { path }
@@ -433,8 +510,8 @@ mod tests {
         };
         let owned = |outstanding: &Outstanding| {
             [7, 8].map(|session| {
-                let nodes = outstanding.ephemerals(&tree, SessionId(session));
-                Vec::from_iter(nodes.into_iter().map(|(path, _)| path)).join(" ")
+                let paths = outstanding.changed_ephemerals(SessionId(session));
+                Vec::from_iter(paths.cloned()).join(" ")
             })
         };
         give(&mut outstanding, 1, "/b", 7);

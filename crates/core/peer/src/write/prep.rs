@@ -440,10 +440,13 @@ impl Prep<'_> {
         Ok(Txn::Reconfig { path, data, version })
     }
 
-    /// Ends the session with all its ephemerals, proposed ones included.
-    pub(crate) fn close_session(&mut self) -> Txn {
-        let paths = self.outstanding.delete_ephemerals(self.tree, self.zxid, self.session);
-        Txn::CloseSession { paths: self.settings.close_session_txn.then_some(paths) }
+    /// Ends the session with all its ephemerals, proposed ones included. If no record could hold
+    /// their paths, readers take them from their tree, as before release 3.6.
+    fn close_session(&mut self) -> Txn {
+        let max_bytes = self.settings.limits.record_max_bytes();
+        let paths =
+            self.outstanding.delete_ephemerals(self.tree, self.zxid, self.session, max_bytes);
+        Txn::CloseSession { paths: paths.filter(|_| self.settings.close_session_txn) }
     }
 
     pub(crate) fn check_session(&self, global: bool) -> Result<(), ErrorCode> {
