@@ -11,6 +11,9 @@ use tree::{NodeId, Paths};
 
 use crate::read::{Read, WatchAccess};
 
+/// More than follows the names in a list without contents.
+const TRAILER_BYTES: usize = 128;
+
 impl Read<'_> {
     pub(super) fn list(
         &mut self,
@@ -112,12 +115,20 @@ impl Read<'_> {
         };
         out.put_count(Some(nodes.len()));
         let mut paths = Paths::new(self.tree);
+        if list.is_recursive {
+            // Writers wait meanwhile, and a buffer that doubles touches twice the memory.
+            let bytes: usize = nodes.iter().map(|id| 4 + paths.len_of(*id) - prefix_len).sum();
+            self.check_room_for(out, bytes)?;
+            out.reserve(bytes + TRAILER_BYTES);
+        }
         for id in nodes {
-            if list.is_recursive {
-                out.put_string(paths.get(*id).get(prefix_len..))
+            let name = if list.is_recursive {
+                &paths.get(*id)[prefix_len..]
             } else {
-                out.put_string(Some(self.tree.node(*id).name()))
-            }
+                self.tree.node(*id).name()
+            };
+            // Valid paths have no supplementary characters, so UTF-8 is Java's encoding.
+            out.put_buffer(Some(name.as_bytes()));
             self.check_reply_size(out)?;
         }
         Ok(())
