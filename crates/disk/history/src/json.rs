@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use base64::display::Base64Display;
 use base64::prelude::BASE64_STANDARD;
 use peer::changes::{Change, ChangeKind, DeleteCause};
-use proto::{CreateKind, Writer};
+use proto::CreateKind;
 use serde_json::to_writer;
 
 use crate::Position;
@@ -40,21 +40,19 @@ pub fn type_of(change: &Change) -> &'static str {
 
 /// Writes one object, without a line end.
 pub fn write(out: &mut impl Write, change: &Change, extras: Extras) -> io::Result<()> {
-    let (name, position) = (type_of(change), Position::after(change));
-    match (extras.initial_at, change.encoded_bytes()) {
-        (Some(start), _) => put_fields(out, "initial", change, start)?,
-        (None, None) => put_fields(out, name, change, position)?,
-        (None, Some(capacity)) => out.write_all(change.encoded.get_or_init(|| {
-            let mut fields = Vec::with_capacity(capacity);
-            put_fields(&mut fields, name, change, position).expect("a vector takes all bytes");
-            fields.into()
-        }))?,
+    let shared = shared_fields(change).filter(|_| extras.initial_at.is_none());
+    match (shared, extras.initial_at) {
+        (Some((fields, _)), _) => out.write_all(fields)?,
+        (None, Some(start)) => put_fields(out, "initial", change, start)?,
+        (None, None) => put_fields(out, type_of(change), change, Position::after(change))?,
     }
     if let Some(nodes) = extras.nodes {
         write!(out, ",\"nodes\":{nodes}")?;
     }
-    if let Some(writer) = change.writer.as_ref().filter(|_| extras.with_writer) {
-        put_writer(out, writer)?;
+    match shared {
+        _ if !extras.with_writer => {}
+        Some((_, writer)) => out.write_all(writer)?,
+        None => put_writer(out, change)?,
     }
     if let Some(data) = change.data().filter(|_| extras.with_data) {
         put_data(out, data.bytes())?;
@@ -62,7 +60,21 @@ pub fn write(out: &mut impl Write, change: &Change, extras: Extras) -> io::Resul
     out.write_all(b"}")
 }
 
-fn put_writer(out: &mut impl Write, writer: &Writer) -> io::Result<()> {
+/// The fields that are encoded once for all consumers: those of every line, and those of the writer.
+fn shared_fields(change: &Change) -> Option<(&[u8], &[u8])> {
+    let capacity = change.encoded_bytes()?;
+    let (bytes, writer_at) = change.encoded.get_or_init(|| {
+        let mut bytes = Vec::with_capacity(capacity);
+        let fields = put_fields(&mut bytes, type_of(change), change, Position::after(change));
+        let writer_at = bytes.len();
+        fields.and(put_writer(&mut bytes, change)).expect("a vector takes all bytes");
+        (bytes.into(), writer_at)
+    });
+    Some(bytes.split_at(*writer_at))
+}
+
+fn put_writer(out: &mut impl Write, change: &Change) -> io::Result<()> {
+    let Some(writer) = &change.writer else { return Ok(()) };
     out.write_all(b",\"user\":")?;
     to_writer(&mut *out, &writer.user())?;
     out.write_all(b",\"address\":")?;

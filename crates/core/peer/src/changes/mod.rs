@@ -41,8 +41,9 @@ pub struct Change {
     /// The ACLs of the node and its ancestors that not everyone could read, the root first. The
     /// ACLs are those after the change; of a deleted node, its last.
     pub restrictions: Vec<Restriction>,
-    /// Its line in a feed, without the data. The first consumer makes it for all.
-    pub encoded: OnceLock<Box<[u8]>>,
+    /// Its line in a feed without the data, and where the fields of the writer begin in it. The first
+    /// consumer makes it for all.
+    pub encoded: OnceLock<(Box<[u8]>, usize)>,
 }
 
 /// What happened to a node.
@@ -113,9 +114,12 @@ impl Change {
         }
     }
 
-    /// About the memory of [`Change::encoded`]; `None` if the path is too long to keep it twice.
+    /// About the memory of [`Change::encoded`]; `None` if its texts are too long to keep them twice.
     pub fn encoded_bytes(&self) -> Option<usize> {
-        (self.path.len() <= 512).then_some(160 + self.path.len())
+        // The name of the user is also part of an identity.
+        let writer_bytes = self.writer.as_ref().map_or(0, |writer| 48 + 2 * writer.encoded_len());
+        let text_bytes = self.path.len() + writer_bytes;
+        (text_bytes <= 1024).then_some(160 + text_bytes)
     }
 
     /// The ACL of `node`, which is the changed node or an ancestor, unless everyone could read it.
