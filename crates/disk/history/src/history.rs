@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use peer::changes::{AppliedTxns, CommitState};
 use proto::{TxnHeader, Zxid};
 
+use crate::log_tail::{LogTail, Run};
 use crate::node_access::SnapshotAccess;
 use crate::recent::Recent;
 use crate::{
@@ -35,6 +36,8 @@ pub struct History {
     /// A copy from `state`, because readers ask for it with each change.
     acls_stable_after: AtomicI64,
     state: Mutex<State>,
+    /// The number of [`TxnReader`]s that want [`State::tail`].
+    pub(crate) tail_readers: AtomicUsize,
     advanced: Condvar,
     /// Pairs of snapshots with no gap between them, and the number of logs there.
     connected: Mutex<BTreeSet<(Zxid, Zxid, usize)>>,
@@ -55,6 +58,8 @@ struct State {
     /// Counts how often serving has ended.
     period: u64,
     recent: Recent,
+    /// Empty during a recording, which has the same transactions.
+    tail: LogTail,
     last_used: Option<Instant>,
     /// The number of [`Recording`]s, and how far their effect reaches once there is none.
     recordings: usize,
@@ -78,6 +83,7 @@ impl History {
             commit: CommitState::default(),
             period: 0,
             recent: Recent::default(),
+            tail: LogTail::default(),
             last_used: None,
             recordings: 0,
             record_until: Zxid::ZERO,
@@ -91,6 +97,7 @@ impl History {
             is_recording: AtomicBool::new(records_always),
             acls_stable_after: AtomicI64::new(0),
             state: Mutex::new(state),
+            tail_readers: AtomicUsize::new(0),
             advanced: Condvar::new(),
             connected: Mutex::default(),
             loading: Mutex::default(),
@@ -109,6 +116,24 @@ impl History {
         self.room_bytes.store(bytes, Relaxed);
     }
 
+    /// Reports the next records of the log, committed or not.
+    pub fn logged<'a>(&self, records: impl Iterator<Item = (Zxid, &'a [u8])>) {
+        if self.tail_readers.load(Relaxed) == 0 || self.is_recording() {
+            self.forget_logged();
+        } else if let Some(run) = Run::new(records) {
+            lock(&self.state).tail.push(run, self.max_bytes());
+        }
+    }
+
+    /// The records so far may no longer be those of the log.
+    pub fn forget_logged(&self) {
+        lock(&self.state).tail.clear();
+    }
+
+    fn max_bytes(&self) -> usize {
+        self.memory_max_bytes.min(self.room_bytes.load(Relaxed))
+    }
+
     /// Reports the state of the peer, and all or none of what it has applied since the last call.
     /// Returns the evicted batches, which the caller frees when it holds no lock.
     pub fn publish(
@@ -123,7 +148,7 @@ impl History {
         }
         applied.for_each(|batch| state.recent.push(batch));
         state.recent.align(commit.applied, &mut evicted);
-        state.recent.shrink(self.memory_max_bytes.min(self.room_bytes.load(Relaxed)), &mut evicted);
+        state.recent.shrink(self.max_bytes(), &mut evicted);
         self.acls_stable_after.store(state.recent.acls_stable_after.0, Relaxed);
         state.period += u64::from(state.commit.is_serving && !commit.is_serving);
         state.commit = commit;
@@ -154,7 +179,7 @@ impl History {
         if commit.is_serving { Ok(commit.applied) } else { Err(Error::NotServing) }
     }
 
-    /// Starts recording, as every read does.
+    /// Starts recording, as every read of changes does.
     pub fn record(&self) {
         self.mark_used(&mut lock(&self.state));
     }
@@ -177,9 +202,8 @@ impl History {
         Zxid(self.acls_stable_after.load(Relaxed))
     }
 
-    /// Reads the transactions after `after`.
+    /// Reads the transactions after `after`. That needs no recording.
     pub fn txns(self: &Arc<Self>, after: Zxid) -> Result<TxnReader, Error> {
-        self.record();
         Ok(TxnReader::new(self.clone(), self.begin(after)?, after))
     }
 
@@ -327,6 +351,15 @@ impl History {
         } else {
             Ok(Source::Logs(state.readable_upto(position)))
         }
+    }
+
+    /// The log's latest records after `position`, and how far they are applied. `None` unless they
+    /// are all in memory.
+    pub(crate) fn tail(&self, period: u64, position: Zxid) -> Option<(Vec<Arc<Run>>, Zxid)> {
+        let state = lock(&self.state);
+        let applied = state.commit.applied;
+        let runs = state.tail.after(position, applied, READ_BYTES);
+        Some((runs.filter(|_| state.period == period)?, applied))
     }
 
     pub(crate) fn wait(&self, period: u64, position: Zxid, timeout: Duration) {

@@ -17,6 +17,7 @@ mod history;
 mod identity;
 pub mod json;
 mod log_cursor;
+mod log_tail;
 mod logged_changes;
 mod memory;
 mod node_access;

@@ -186,7 +186,7 @@ impl Transactions {
         let mut reader = TxnReader::new(self.history.clone(), self.period, after);
         let (mut result, mut advanced) = (Ok(()), Instant::now());
         while result.is_ok() && reader.position() < upto {
-            let count = reader.read_next(&mut |zxid, bytes| {
+            let count = reader.read(&mut |zxid, bytes| {
                 if result.is_ok() {
                     result = visit(zxid, bytes);
                 }

@@ -1,4 +1,5 @@
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use proto::Zxid;
@@ -19,19 +20,27 @@ pub struct TxnReader {
 
 impl TxnReader {
     pub(crate) fn new(history: Arc<History>, period: u64, position: Zxid) -> Self {
+        history.tail_readers.fetch_add(1, Relaxed);
         TxnReader { history, period, position, cursor: None, encoded: Vec::new() }
     }
 
     /// Passes `each` the next transactions, encoded as in the log. Returns their number, which is 0
     /// if there is none right now.
     pub fn read(&mut self, each: &mut dyn FnMut(Zxid, &[u8])) -> Result<usize, Error> {
-        self.history.record();
-        self.read_next(each)
-    }
-
-    /// As [`TxnReader::read`], but it does not prolong the recording.
-    pub(crate) fn read_next(&mut self, each: &mut dyn FnMut(Zxid, &[u8])) -> Result<usize, Error> {
+        if let Some((runs, applied)) = self.history.tail(self.period, self.position) {
+            self.cursor = None;
+            let (mut count, after) = (0, self.position);
+            let records = runs.iter().flat_map(|run| run.records());
+            for (zxid, record) in records.filter(|(zxid, _)| after < *zxid && *zxid <= applied) {
+                self.position = zxid;
+                each(zxid, record);
+                count += 1;
+            }
+            return Ok(count);
+        }
         let batches = match self.history.source(self.period, self.position)? {
+            // The cursor stays: a new one reads its log from the start.
+            Source::Memory(batches) if batches.is_empty() => return Ok(0),
             Source::Memory(batches) => batches,
             Source::Logs(upto) => {
                 return self.read_logs(upto, each).map_err(|error| self.history.with_oldest(error));
@@ -76,5 +85,11 @@ impl TxnReader {
         }
         self.position = cursor.position();
         Ok(count)
+    }
+}
+
+impl Drop for TxnReader {
+    fn drop(&mut self) {
+        self.history.tail_readers.fetch_sub(1, Relaxed);
     }
 }

@@ -275,6 +275,8 @@ fn memory_is_bounded_and_used_only_for_readers() {
     let server = Server::new();
     assert!(!server.history.is_recording());
     let mut reader = server.history.txns(Zxid::ZERO).unwrap();
+    assert!(!server.history.is_recording());
+    server.history.changes(Zxid::ZERO, "/").unwrap();
     assert!(server.history.is_recording());
     for zxid in zxids(0, 1..=100) {
         let batch = AppliedTxns { records: vec![record(zxid)], changes: vec![], bytes: 900 };
@@ -286,6 +288,36 @@ fn memory_is_bounded_and_used_only_for_readers() {
     server.history.set_room(3000);
     server.publish(Zxid(100), Zxid(100));
     assert!(server.history.is_in_memory(Zxid(98)) && !server.history.is_in_memory(Zxid(95)));
+}
+
+#[test]
+fn a_reader_follows_the_log_in_memory_and_falls_back_to_the_files() {
+    let mut server = Server::new();
+    let history = server.history.clone();
+    let mut reader = history.txns(Zxid::ZERO).unwrap();
+    let mut read = || {
+        let mut found = Vec::new();
+        let mut note = |zxid: Zxid, bytes: &[u8]| found.push((zxid, bytes == b"memory"));
+        while reader.read(&mut note).unwrap() > 0 {}
+        found
+    };
+    let log = |zxids: &[Zxid]| history.logged(zxids.iter().map(|zxid| (*zxid, &b"memory"[..])));
+    let all = [zxids(1, 1..=6), zxids(2, 1..=300)].concat();
+    log(&all[..5]);
+    server.write(&all[..1]);
+    assert_eq!(read(), [(all[0], false)]);
+    server.write(&all[1..3]);
+    assert_eq!(read(), [(all[1], true), (all[2], true)], "only what is applied");
+    history.forget_logged();
+    server.write(&all[3..5]);
+    assert_eq!(read(), [(all[3], false), (all[4], false)], "after a truncation");
+    log(&all[5..8]);
+    server.write(&all[5..7]);
+    assert_eq!(read(), [(all[5], false), (all[6], false)], "across epochs");
+    all[8..].chunks(1).for_each(log);
+    server.write(&all[7..]);
+    let from_files = Vec::from_iter(all[7..].iter().map(|zxid| (*zxid, false)));
+    assert_eq!(read(), from_files, "beyond the limit of memory");
 }
 
 #[test]

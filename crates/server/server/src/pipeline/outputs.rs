@@ -62,6 +62,7 @@ impl Outputs {
             match output {
                 Output::Append(batch) => {
                     shared.metrics.proposed(&batch, &shared.clock);
+                    shared.history.logged(batch.records());
                     self.log.push(LogMessage::Append(batch));
                 }
                 Output::ToIo { io, batch } => {
@@ -83,6 +84,7 @@ impl Outputs {
                 Output::ToLearner(learner, item) => self.queue_for_learner(learner, item),
                 Output::ToLeader(packet) => self.to_leader.push(packet),
                 Output::Disk(command) => {
+                    shared.history.forget_logged();
                     let snapshot =
                         command.replaces_tree().then(|| self.snapshots.cancel()).flatten();
                     self.log.push(LogMessage::Execute(command, snapshot));
