@@ -18,14 +18,21 @@ pub enum Flushed {
 pub struct Outbound {
     bytes: Vec<u8>,
     sent: usize,
+    /// The size of the last output, up to [`EXPECTED_MAX_BYTES`].
+    expected_bytes: usize,
 }
 
 /// A buffer of up to this size is kept for the next reply.
 const KEPT_BYTES: usize = 1024;
+const EXPECTED_MAX_BYTES: usize = 128 << 10;
 
 impl Outbound {
     /// The buffer to append to.
     pub fn buffer(&mut self) -> &mut Vec<u8> {
+        if self.bytes.capacity() == 0 {
+            // A buffer that grows from nothing copies a pipeline's replies once more.
+            self.bytes.reserve(self.expected_bytes);
+        }
         &mut self.bytes
     }
 
@@ -63,8 +70,11 @@ impl Outbound {
     /// Discards the unsent bytes.
     pub fn clear(&mut self) {
         self.sent = 0;
+        if self.bytes.capacity() > KEPT_BYTES {
+            self.expected_bytes = self.bytes.len().min(EXPECTED_MAX_BYTES);
+            self.bytes = Vec::new();
+        }
         self.bytes.clear();
-        self.bytes.shrink_to(KEPT_BYTES);
     }
 
     /// Moves the rest to the front once the part sent is the larger one, so that every byte is
