@@ -15,7 +15,7 @@ use super::ratio::Ratio;
 use super::{Plan, Side, ensemble, median};
 
 /// Load before each run, until all requests are in flight.
-const RUN_UP_SECONDS: f64 = 0.3;
+pub const RUN_UP_SECONDS: f64 = 0.3;
 
 /// Workload and load of one line of the table.
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -102,6 +102,12 @@ impl Target {
     pub fn through(self, ports: &[SocketAddr], options: Vec<String>) -> Self {
         let connect_string = Vec::from_iter(ports.iter().map(ToString::to_string)).join(",");
         Target { connect_string, options, ..self }
+    }
+
+    /// The same servers, loaded from so many threads.
+    pub fn with_generator_threads(mut self, threads: usize) -> Self {
+        self.options.push(format!("--threads={threads}"));
+        self
     }
 
     /// All members that run.
@@ -193,7 +199,8 @@ fn warm_up_jit(cases: &[Case], target: &Target, seconds: f64) -> Result<()> {
     target.purge()
 }
 
-fn run(case: Case, target: &Target, run_up_seconds: f64, seconds: f64) -> Result<Report> {
+/// One run of a case.
+pub fn run(case: Case, target: &Target, run_up_seconds: f64, seconds: f64) -> Result<Report> {
     generator(
         target,
         &[
