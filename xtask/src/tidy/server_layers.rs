@@ -5,6 +5,7 @@ const LAYERS: &[&str] = &[
     "clock",
     "failure",
     "system",
+    "tree_lock",
     "settings",
     "status",
     "observe",

@@ -37,6 +37,7 @@ mod shared;
 mod start;
 mod status;
 mod system;
+mod tree_lock;
 
 pub use control::Version;
 pub use ensemble::EnsembleError;

@@ -1,10 +1,9 @@
 //! The state that I/O threads, the core and the admin server all use.
 
-use std::sync::{
-    Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, Weak,
-};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use config::Config;
+use crossbeam_utils::sync::{ShardedLockReadGuard, ShardedLockWriteGuard};
 use peer::auth::Rules;
 use proto::clickhouse::Dialect;
 use proto::jute::Limits;
@@ -22,6 +21,7 @@ use crate::observe::snapshot_status::SnapshotStatus;
 use crate::observe::stats::ServerStats;
 use crate::settings;
 use crate::status::Status;
+use crate::tree_lock::TreeLock;
 
 /// What the threads of a server share. It is data only: the queues into threads belong to the
 /// modules that run those threads.
@@ -49,7 +49,7 @@ pub(crate) struct Shared {
     pub(crate) history: Arc<history::History>,
     /// The election port while it is open, through which other members are asked.
     pub(crate) election: Mutex<Weak<ElectionPort>>,
-    tree: RwLock<DataTree>,
+    tree: TreeLock<DataTree>,
     watches: Mutex<Watches>,
 }
 
@@ -78,7 +78,7 @@ impl Shared {
             history: Arc::new(settings::history(&config, Arc::new(disk.readers.clone()))),
             disk,
             election: Mutex::default(),
-            tree: RwLock::new(DataTree::new(settings::tree(&config, seed))),
+            tree: TreeLock::new(DataTree::new(settings::tree(&config, seed))),
             watches: Mutex::new(Watches::with_seed(seed)),
             config,
         }
@@ -86,11 +86,11 @@ impl Shared {
 
     /// Locks the tree for reading. The lock is poisoned if the core panicked during a change. The
     /// process then exits, and no thread may read the half-changed tree meanwhile.
-    pub(crate) fn tree(&self) -> RwLockReadGuard<'_, DataTree> {
+    pub(crate) fn tree(&self) -> ShardedLockReadGuard<'_, DataTree> {
         self.tree.read().expect("the core applied whole transactions")
     }
 
-    pub(crate) fn tree_mut(&self) -> RwLockWriteGuard<'_, DataTree> {
+    pub(crate) fn tree_mut(&self) -> ShardedLockWriteGuard<'_, DataTree> {
         self.tree.write().expect("the core applied whole transactions")
     }
 

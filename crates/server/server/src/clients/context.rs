@@ -17,6 +17,7 @@ use super::connection::four_letter::FourLetterRequest;
 use super::connection::http::HandoverSink;
 use super::io::inbox::{IoInbox, IoMessage};
 use super::observe::load_report::LoadReports;
+use super::observe::local_stats::GatheredStats;
 use super::tls::config::ClientTls;
 use super::watch_replay::WatchReplay;
 use crate::limits::tenants::TenantLimits;
@@ -39,6 +40,7 @@ pub(crate) struct Clients {
     pub(crate) path_stats: Option<PathStats>,
     pub(super) tenant_limits: TenantLimits,
     pub(super) load: LoadReports,
+    pub(super) stats: GatheredStats,
     /// Limits the log lines about refused requests, which clients repeat at once.
     pub(super) refusal_log: LogRateLimiter,
     pub(crate) watch_replay: Option<WatchReplay>,
@@ -75,6 +77,7 @@ impl Clients {
             path_stats: config.path_stats.clone().map(PathStats::new),
             tenant_limits: TenantLimits::default(),
             load: LoadReports::default(),
+            stats: GatheredStats::new(polls.len()),
             refusal_log: LogRateLimiter::default(),
             watch_replay: config.extensions.watch_replay.then(WatchReplay::default),
             tls,
@@ -85,6 +88,11 @@ impl Clients {
 
     pub(crate) fn io_threads(&self) -> u16 {
         self.inboxes.len() as u16
+    }
+
+    /// Brings the server's statistics and metrics up to date with the requests so far.
+    pub(crate) fn publish_stats(&self, shared: &Shared) {
+        self.stats.publish(shared);
     }
 
     pub(crate) fn send(&self, io: u16, message: IoMessage) {

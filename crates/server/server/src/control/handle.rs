@@ -5,12 +5,13 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, MutexGuard, OnceLock, RwLockReadGuard, mpsc};
+use std::sync::{Arc, MutexGuard, OnceLock, mpsc};
 use std::time::{Duration, Instant};
 
 use admin_types::query::Query;
 use admin_types::report::Report;
 use config::Config;
+use crossbeam_utils::sync::ShardedLockReadGuard;
 use peer::auth::Rules;
 use peer::{Input, Peer};
 use proto::{SessionId, Zxid};
@@ -116,6 +117,7 @@ impl ServerHandle {
     }
 
     pub(crate) fn metrics(&self) -> &Metrics {
+        self.clients.publish_stats(&self.shared);
         &self.shared.metrics
     }
 
@@ -141,10 +143,11 @@ impl ServerHandle {
     }
 
     pub(crate) fn stats(&self) -> &ServerStats {
+        self.clients.publish_stats(&self.shared);
         &self.shared.stats
     }
 
-    pub fn tree(&self) -> RwLockReadGuard<'_, DataTree> {
+    pub fn tree(&self) -> ShardedLockReadGuard<'_, DataTree> {
         self.shared.tree()
     }
 
@@ -347,7 +350,7 @@ impl ServerHandle {
     }
 
     pub fn reset_server(&self) {
-        self.shared.stats.reset();
+        self.stats().reset();
         self.shared.metrics.reset();
     }
 

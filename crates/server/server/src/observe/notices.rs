@@ -35,9 +35,9 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
             info!("Expiring session {session}, timeout of {timeout_ms}ms exceeded");
         }
         Notice::QuotaExceeded { prefix, what, current, limit, is_hard } => {
-            if let Some(namespace) = namespace(prefix).filter(|_| *is_hard) {
+            if let Some(namespace) = namespace(prefix.as_bytes()).filter(|_| *is_hard) {
                 let errors = KeyedCounter::QuotaExceededErrorPerNamespace;
-                metrics.count_keyed(errors, namespace, 1);
+                metrics.count_keyed(errors, &String::from_utf8_lossy(namespace), 1);
             }
             let limit_name = match (*is_hard, *what) {
                 (true, "count") => "hardCountLimit",

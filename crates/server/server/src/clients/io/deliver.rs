@@ -82,7 +82,7 @@ impl IoThread<'_> {
         let is_lost = is_error && self.handler.has_lost_watches(reply.op, err);
         self.handler.answered(conn, reply.op, reply.xid, reply.zxid, is_error, reply.received_us);
         if is_read(reply.op) {
-            self.handler.local_stats.waited_ms.push(conn.stats.last_latency_ms);
+            self.handler.local_stats.member_reads.waited(conn.stats.last_latency_ms);
         }
         if is_lost {
             self.close_for(id, &CloseCause::WatchMemory);
@@ -127,7 +127,7 @@ impl IoThread<'_> {
         };
         conn.out.buffer().extend_from_slice(frame);
         conn.stats.sent += 1;
-        self.handler.local_stats.packets_sent += 1;
+        self.handler.local_stats.totals.packets_sent += 1;
         let zxid = self.shared.metrics.pipeline.applied();
         self.handler.time_reply(conn, zxid, round);
         let address = net::java_address(conn.address);

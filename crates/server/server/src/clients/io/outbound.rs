@@ -175,7 +175,7 @@ impl IoThread<'_> {
         conn.lifecycle.close_after_flush();
         let chunks = answer.len().div_ceil(WORD_CHUNK_BYTES) as u64;
         conn.stats.sent += chunks;
-        self.handler.local_stats.packets_sent += chunks;
+        self.handler.local_stats.totals.packets_sent += chunks;
         self.mark_dirty(id);
     }
 }

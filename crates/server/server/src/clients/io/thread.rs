@@ -189,15 +189,8 @@ impl<'a> IoThread<'a> {
             self.admit_large_writes();
             self.drains.report_if_done();
             self.handler.linearizable.publish(&self.shared.metrics);
-            self.shared.metrics.latencies.publish(&mut self.handler.timing.latencies);
-            let shared = &self.shared;
-            let began_us = self.handler.now_us;
-            self.handler.local_stats.publish(
-                &shared.stats,
-                &shared.metrics,
-                &shared.clock,
-                began_us,
-            );
+            let RequestHandler { local_stats, now_us, .. } = &mut self.handler;
+            self.clients.stats.end_round(self.number, local_stats, self.shared, *now_us);
         }
         self.flush_all();
         Ok(())

@@ -2,7 +2,7 @@
 
 use proto::{OpCode, PageCursor, ReplyHeader};
 
-use crate::observe::metrics::{KeyedSummary, Metrics, namespace};
+use crate::observe::metrics::{KeyedSummary, Metrics, Runs, namespace};
 
 /// The limit of namespaces that an I/O thread accumulates; more cause an early publish.
 const NAMES_MAX: usize = 16;
@@ -17,7 +17,7 @@ pub(in crate::clients) struct Namespaces(Vec<Namespace>);
 struct Namespace {
     name: Box<str>,
     /// One sample per read.
-    bytes: Vec<i64>,
+    bytes: Runs,
 }
 
 impl Namespaces {
@@ -44,31 +44,50 @@ impl Namespaces {
         let Some(name) = namespace(path) else { return };
         let content =
             reply.and_then(|(reply, spliced)| content_bytes(op, reply, spliced)).unwrap_or(0);
-        let bytes = (path.len() + content + STAT_BYTES) as i64;
-        if let Some(known) = self.0.iter_mut().find(|known| *known.name == *name) {
-            known.bytes.push(bytes);
-            return;
+        if let Some(samples) = self.samples(name, to) {
+            samples.add((path.len() + content + STAT_BYTES) as i64, 1);
         }
+    }
+
+    /// Moves the samples of `later` here.
+    pub(super) fn append(&mut self, later: &mut Namespaces, to: &Metrics) {
+        for Namespace { name, bytes } in later.0.iter_mut().filter(|it| !it.bytes.is_empty()) {
+            if let Some(samples) = self.samples(name.as_bytes(), to) {
+                samples.append(bytes);
+            }
+        }
+    }
+
+    pub(super) fn runs(&self) -> usize {
+        self.0.iter().map(|namespace| namespace.bytes.len()).sum()
+    }
+
+    pub(super) fn publish(&mut self, metrics: &Metrics) {
+        for namespace in self.0.iter_mut().filter(|namespace| !namespace.bytes.is_empty()) {
+            metrics.keyed_runs(KeyedSummary::ReadPerNamespace, &namespace.name, &namespace.bytes);
+            namespace.bytes.clear();
+        }
+    }
+
+    /// `None` if the name is not text.
+    fn samples(&mut self, name: &[u8], to: &Metrics) -> Option<&mut Runs> {
+        if let Some(at) = self.0.iter().position(|known| known.name.as_bytes() == name) {
+            return Some(&mut self.0[at].bytes);
+        }
+        let name = str::from_utf8(name).ok()?.into();
         if self.0.len() == NAMES_MAX {
             self.publish(to);
             self.0.clear();
         }
-        self.0.push(Namespace { name: name.into(), bytes: vec![bytes] });
-    }
-
-    pub(in crate::clients) fn publish(&mut self, metrics: &Metrics) {
-        for namespace in self.0.iter_mut().filter(|namespace| !namespace.bytes.is_empty()) {
-            metrics.keyed(KeyedSummary::ReadPerNamespace, &namespace.name, &namespace.bytes);
-            namespace.bytes.clear();
-        }
+        self.0.push(Namespace { name, bytes: Runs::default() });
+        self.0.last_mut().map(|namespace| &mut namespace.bytes)
     }
 }
 
 /// Every read begins with its path.
-fn path(body: &[u8]) -> Option<&str> {
+fn path(body: &[u8]) -> Option<&[u8]> {
     let (length, rest) = body.split_first_chunk::<4>()?;
-    let length = usize::try_from(i32::from_be_bytes(*length)).ok()?;
-    std::str::from_utf8(rest.get(..length)?).ok()
+    rest.get(..usize::try_from(i32::from_be_bytes(*length)).ok()?)
 }
 
 /// The size of the data or of the child names in a reply.
@@ -113,7 +132,7 @@ mod tests {
 
     #[test]
     fn a_body_that_is_no_path_is_none() {
-        assert_eq!(path(&[0, 0, 0, 2, b'/', b'a', 1]), Some("/a"));
+        assert_eq!(path(&[0, 0, 0, 2, b'/', b'a', 1]), Some(&b"/a"[..]));
         assert_eq!(path(&[0, 0, 0, 9, b'/']), None);
         assert_eq!(path(&[0xff; 4]), None);
     }

@@ -10,7 +10,7 @@ use proto::{MultiHeader, OpCode, Zxid};
 use crate::clients::connection::state::Conn;
 use crate::clients::requests::handler::RequestHandler;
 use crate::observe::load::{ClientLabel, first_path, from_path};
-use crate::observe::metrics::{CoreRound, RequestLatencies, Stage, StageTimes};
+use crate::observe::metrics::{CoreRound, Stage, StageTimes};
 use crate::observe::slow_requests::Ended;
 
 /// Longer paths are cut.
@@ -38,12 +38,11 @@ pub(in crate::clients) struct ConnTiming {
     queues: Option<Box<Queues>>,
 }
 
-/// The latencies that one I/O thread has measured.
+/// What an I/O thread needs to time requests.
 #[derive(Debug)]
 pub(in crate::clients) struct ThreadTiming {
     /// Whether the server is a member of an ensemble.
     is_member: bool,
-    pub(in crate::clients) latencies: RequestLatencies,
     /// Queues for reuse, so that idle connections hold no memory and busy ones do not allocate.
     #[allow(clippy::vec_box, reason = "they move to connections as they are")]
     spare: Vec<Box<Queues>>,
@@ -82,7 +81,7 @@ struct Answered {
 
 impl ThreadTiming {
     pub(in crate::clients) fn new(is_member: bool) -> Self {
-        ThreadTiming { is_member, latencies: RequestLatencies::default(), spare: Vec::new() }
+        ThreadTiming { is_member, spare: Vec::new() }
     }
 }
 
@@ -316,7 +315,7 @@ impl RequestHandler<'_> {
         let Answered { op, path_len, times, count, .. } = *reply;
         let path = path_start..path_start + usize::from(path_len);
         if is_answered {
-            self.timing.latencies.add(op.is_write(), &times, count);
+            self.local_stats.latencies.add(op.is_write(), &times, count);
         }
         if self.shared.slow_requests.is_slow(times.total_us()) {
             self.shared.slow_requests.add(times.total_us(), self.now_us, || {

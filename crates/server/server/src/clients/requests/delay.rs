@@ -134,7 +134,7 @@ impl RequestHandler<'_> {
         let pings = backlog.push(bytes, self.shared.limits.max_buffer_bytes, arrived_us);
         delay.pings_while_waiting |= pings > 0;
         conn.stats.received += pings as u64;
-        self.local_stats.packets_received += pings as u64;
+        self.local_stats.totals.packets_received += pings as u64;
         (0..pings).for_each(|_| self.send_ping_reply(conn));
     }
 

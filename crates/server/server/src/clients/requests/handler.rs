@@ -168,8 +168,8 @@ impl RequestHandler<'_> {
         is_complete: bool,
     ) {
         conn.stats.received += u64::from(is_complete);
-        self.local_stats.packets_received += u64::from(is_complete);
-        self.local_stats.bytes_received += bytes as i64;
+        self.local_stats.totals.packets_received += u64::from(is_complete);
+        self.local_stats.totals.bytes_received += bytes as i64;
         self.turn.count(bytes + std::mem::take(&mut self.copied_bytes), &self.shared.clock);
     }
 

@@ -58,7 +58,7 @@ impl RequestHandler<'_> {
             let slices = SetWatchesSlices::begin(head, self.shared.limits.max_buffer_bytes);
             conn.set_watches.slices = slices.map(Box::new);
             *at += head.len();
-            self.local_stats.bytes_received += head.len() as i64;
+            self.local_stats.totals.bytes_received += head.len() as i64;
             return conn.set_watches.slices.is_none().then_some(Step::Close(MALFORMED));
         };
         let slice = match slices.next(rest) {

@@ -23,7 +23,7 @@ impl RequestHandler<'_> {
         let throttle = &self.shared.config.request_throttle;
         let Some(max) = throttle.max_requests else {
             // The throttle is off: record a wait of zero, published at the end of the round.
-            self.local_stats.unthrottled += 1;
+            self.local_stats.totals.unthrottled += 1;
             return None;
         };
         let waited_ms = conn.stall.throttled_ms(self.now_us);

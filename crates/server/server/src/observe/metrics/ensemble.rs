@@ -8,7 +8,7 @@ use zab::leader::Ended;
 use zab::wire::FromLearner;
 
 use super::summary::share;
-use super::{Advanced, Basic, Counter, Metrics};
+use super::{Advanced, Basic, Counter, Metrics, Runs};
 use crate::clock::Clock;
 
 /// Marks an unset timestamp.
@@ -121,35 +121,10 @@ impl Metrics {
         self.advanced(processed).add_times(took_ms, committed);
     }
 
-    /// Records the reads of an I/O round that started at `began_us`. `waited_ms` has the latencies
-    /// of those that waited for a write of their connection.
-    pub(crate) fn member_read(
-        &self,
-        count: usize,
-        waited_ms: &[i64],
-        began_us: i64,
-        clock: &Clock,
-    ) {
-        if !self.leads() && !self.learns() {
-            return;
-        }
-        let at_once = count.saturating_sub(waited_ms.len());
-        if at_once > 0 {
-            self.basic(Basic::ReadCommitProcIssued).add(at_once as i64);
-            self.advanced(Advanced::ReadCommitprocTimeMs).add_times(0, at_once);
-        }
-        if !waited_ms.is_empty() {
-            self.basic(Basic::ReadsIssuedFromSessionQueue).add(waited_ms.len() as i64);
-            self.advanced(Advanced::ReadCommitprocTimeMs).add_all(waited_ms);
-        }
-        let took_ms = (clock.monotonic_us() - began_us) / 1000;
-        self.advanced(Advanced::ReadFinalProcTimeMs).add_times(share(took_ms, count), count);
-    }
-
     /// Records the write latencies of a learner's clients. A leader records them on commit.
-    pub(crate) fn member_wrote(&self, waited_ms: &[i64]) {
+    pub(crate) fn member_wrote(&self, waited_ms: &Runs) {
         if self.learns() {
-            self.advanced(Advanced::WriteCommitprocTimeMs).add_all(waited_ms);
+            self.advanced(Advanced::WriteCommitprocTimeMs).add_runs(waited_ms);
         }
     }
 

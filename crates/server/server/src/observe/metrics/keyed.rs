@@ -51,10 +51,8 @@ impl<T> Keyed<T> {
 }
 
 /// The first component of a path (`PathUtils.getTopNamespace`); `None` for the root.
-pub(crate) fn namespace(path: &str) -> Option<&str> {
-    let rest = path.strip_prefix('/')?;
-    let end = rest.bytes().position(|byte| byte == b'/').unwrap_or(rest.len());
-    Some(&rest[..end]).filter(|name| !name.is_empty())
+pub(crate) fn namespace(path: &[u8]) -> Option<&[u8]> {
+    path.strip_prefix(b"/")?.split(|byte| *byte == b'/').next().filter(|name| !name.is_empty())
 }
 
 #[cfg(test)]
@@ -65,10 +63,10 @@ mod tests {
 
     #[test]
     fn the_first_component_is_the_namespace() {
-        assert_eq!(namespace("/a/b"), Some("a"));
-        assert_eq!(namespace("/a"), Some("a"));
-        assert_eq!(namespace("/"), None);
-        assert_eq!(namespace(""), None);
+        assert_eq!(namespace(b"/a/b"), Some(&b"a"[..]));
+        assert_eq!(namespace(b"/a"), Some(&b"a"[..]));
+        assert_eq!(namespace(b"/"), None);
+        assert_eq!(namespace(b""), None);
     }
 
     #[test]

@@ -79,21 +79,26 @@ impl RequestLatencies {
         add_each(&mut self.stages_us, &times.stages_us().map(|us| us * count));
         self.has_any = true;
     }
+
+    /// Moves the latencies of `later` here.
+    pub(crate) fn append(&mut self, later: &mut RequestLatencies) {
+        if !later.has_any {
+            return;
+        }
+        for (sum, more) in self.by_type.iter_mut().zip(&later.by_type) {
+            add_each(&mut sum.counts, &more.counts);
+            sum.sum_us += more.sum_us;
+        }
+        add_each(&mut self.stages_us, &later.stages_us);
+        self.has_any = true;
+        *later = RequestLatencies::default();
+    }
 }
 
 impl Latencies {
     /// Takes over what an I/O thread has gathered.
     pub(crate) fn publish(&self, gathered: &mut RequestLatencies) {
-        if !gathered.has_any {
-            return;
-        }
-        let all = &mut *lock(&self.requests);
-        for (sum, more) in all.by_type.iter_mut().zip(&gathered.by_type) {
-            add_each(&mut sum.counts, &more.counts);
-            sum.sum_us += more.sum_us;
-        }
-        add_each(&mut all.stages_us, &gathered.stages_us);
-        *gathered = RequestLatencies::default();
+        lock(&self.requests).append(gathered);
     }
 
     pub(crate) fn add_sync(&self, took: Duration) {

@@ -83,9 +83,9 @@ impl Metrics {
                 let bytes = *bytes as i64;
                 stats.waiting -= items;
                 stats.waiting_bytes -= bytes;
-                self.keyed(KeyedSummary::LearnerHandlerQpSize, &stats.key, &[items]);
+                self.keyed(KeyedSummary::LearnerHandlerQpSize, &stats.key, items);
                 let waited_ms = waited.as_millis() as i64;
-                self.keyed(KeyedSummary::LearnerHandlerQpTimeMs, &stats.key, &[waited_ms]);
+                self.keyed(KeyedSummary::LearnerHandlerQpTimeMs, &stats.key, waited_ms);
             }
             LearnerEvent::Progress(_) | LearnerEvent::EntriesSent(_) => {}
             LearnerEvent::Disconnected(learner, _) => {
@@ -104,7 +104,7 @@ impl Metrics {
                 stats.syncs = None;
                 if let Some((_, sent_ms)) = stats.timed.take_if(|(timed, _)| *timed <= *zxid) {
                     let took_ms = clock.monotonic_ms() - sent_ms;
-                    self.keyed(KeyedSummary::AckLatency, &stats.key, &[took_ms]);
+                    self.keyed(KeyedSummary::AckLatency, &stats.key, took_ms);
                 }
             }
             FromLearner::Revalidate { .. } => self.count(Counter::RevalidateCount, 1),

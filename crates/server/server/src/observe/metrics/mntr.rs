@@ -87,7 +87,7 @@ mod tests {
     #[test]
     fn quantiles_are_interpolated() {
         let values = Percentiles::new(Samples::All);
-        values.add_all(&[4, 1, 3, 2]);
+        [4, 1, 3, 2].into_iter().for_each(|value| values.add(value));
         let all = ["avg_x=2.5", "min_x=1", "max_x=4", "cnt_x=4", "sum_x=10"];
         let quantiles = ["p50_x=3", "p95_x=4", "p99_x=4", "p999_x=4"];
         assert_eq!(lines(Detail::Advanced, &values), [&all[..], &quantiles].concat());

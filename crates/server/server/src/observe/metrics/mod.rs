@@ -11,6 +11,7 @@ mod help;
 mod keyed;
 mod latencies;
 mod learners;
+mod member_reads;
 pub(crate) mod mntr;
 mod names;
 mod op_counts;
@@ -18,6 +19,7 @@ mod pipeline;
 mod process;
 pub(crate) mod prometheus;
 mod readings;
+mod runs;
 mod stages;
 mod summary;
 mod txns;
@@ -32,10 +34,12 @@ pub use buffer_stats::Sizes;
 pub(crate) use keyed::{Keyed, namespace};
 pub(crate) use latencies::{RequestLatencies, Total};
 pub use learners::LearnerStats;
+pub(crate) use member_reads::MemberReads;
 pub(crate) use names::{Advanced, Basic, Counter, KeyedCounter, KeyedSummary};
 pub(crate) use op_counts::OpCounts;
 pub use readings::Number;
 pub(crate) use readings::{Reading, Readings};
+pub(crate) use runs::Runs;
 pub(crate) use stages::{CoreRound, Stage, StageTimes};
 pub(crate) use summary::{Percentiles, Samples, Summary, share};
 
@@ -116,9 +120,14 @@ impl Metrics {
         });
     }
 
+    /// Adds a sample to the summary of `key`.
+    pub(crate) fn keyed(&self, summary: KeyedSummary, key: &str, value: i64) {
+        self.keyed_summaries[summary as usize].with(key, |summary| summary.add(value));
+    }
+
     /// Adds samples to the summary of `key`.
-    pub(crate) fn keyed(&self, summary: KeyedSummary, key: &str, values: &[i64]) {
-        self.keyed_summaries[summary as usize].with(key, |summary| summary.add_all(values));
+    pub(crate) fn keyed_runs(&self, summary: KeyedSummary, key: &str, values: &Runs) {
+        self.keyed_summaries[summary as usize].with(key, |summary| summary.add_runs(values));
     }
 
     /// Resets all metrics. As in Java, it does nothing under Prometheus, which expects monotonic

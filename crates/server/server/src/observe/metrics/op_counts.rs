@@ -7,9 +7,9 @@ use super::{Counter, Metrics};
 const FIRST: usize = Counter::OpCountAddWatch as usize;
 const LEN: usize = Counter::OpCountWhoAmI as usize - FIRST + 1;
 
-/// The requests that an I/O thread has answered in one round.
+/// The requests that an I/O thread has answered.
 #[derive(Debug, Default)]
-pub(crate) struct OpCounts([u32; LEN]);
+pub(crate) struct OpCounts([i64; LEN]);
 
 impl OpCounts {
     pub(crate) fn add(&mut self, op: OpCode) {
@@ -18,9 +18,14 @@ impl OpCounts {
         }
     }
 
-    pub(crate) fn publish(&self, metrics: &Metrics) {
+    /// Moves the counts of `later` here.
+    pub(crate) fn append(&mut self, later: &mut OpCounts) {
+        self.0.iter_mut().zip(&mut later.0).for_each(|(sum, more)| *sum += std::mem::take(more));
+    }
+
+    pub(crate) fn publish(self, metrics: &Metrics) {
         for (counter, count) in Counter::ALL[FIRST..].iter().zip(self.0) {
-            metrics.count(*counter, count.into());
+            metrics.count(*counter, count);
         }
     }
 }

@@ -129,7 +129,7 @@ mod tests {
         let values = Percentiles::new(Samples::Recent);
         let empty = Reading::Summary(Detail::Basic, values.distribution());
         assert_eq!(lines("x", &empty), "x{quantile=\"0.5\",} NaN\nx_count 0.0\nx_sum 0.0\n");
-        values.add_all(&[1, 2, 3]);
+        [1, 2, 3].into_iter().for_each(|value| values.add(value));
         let keyed = vec![("a\"2".to_owned(), values.distribution())];
         assert_eq!(
             lines("w", &Reading::Summaries(Detail::Basic, keyed)),

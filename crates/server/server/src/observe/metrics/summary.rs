@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use super::Runs;
 use crate::observe::java_format;
 
 /// The count, sum, minimum and maximum of samples (`AvgMinMaxCounter`).
@@ -26,9 +27,11 @@ impl Summary {
     }
 
     /// Adds samples with one round of atomics.
-    pub(crate) fn add_all(&self, values: &[i64]) {
-        let (Some(min), Some(max)) = (values.iter().min(), values.iter().max()) else { return };
-        self.add(values.iter().sum(), values.len() as i64, *min, *max);
+    pub(crate) fn add_runs(&self, runs: &Runs) {
+        let values = || runs.iter().map(|(value, _)| value);
+        let (Some(min), Some(max)) = (values().min(), values().max()) else { return };
+        let total = runs.iter().map(|(value, count)| value * count as i64).sum();
+        self.add(total, runs.count() as i64, min, max);
     }
 
     fn add_times(&self, value: i64, count: i64) {
@@ -151,17 +154,17 @@ impl Percentiles {
     }
 
     pub(crate) fn add(&self, value: i64) {
-        self.add_all(&[value]);
+        self.add_times(value, 1);
     }
 
     /// Adds samples under one lock.
-    pub(crate) fn add_all(&self, values: &[i64]) {
-        if values.is_empty() {
+    pub(crate) fn add_runs(&self, runs: &Runs) {
+        if runs.is_empty() {
             return;
         }
-        self.summary.add_all(values);
+        self.summary.add_runs(runs);
         if let Some(mut windows) = self.windows() {
-            values.iter().for_each(|value| windows.now.offer(*value));
+            runs.iter().for_each(|(value, count)| windows.now.offer_times(value, count));
         }
     }
 
@@ -238,19 +241,7 @@ impl Reservoir {
         Reservoir { max, values: Vec::new(), seen: 0, random: 0 }
     }
 
-    fn offer(&mut self, value: i64) {
-        self.seen += 1;
-        if self.values.len() < self.max {
-            self.values.push(value);
-            return;
-        }
-        let at = self.next_random() % self.seen;
-        if let Some(slot) = usize::try_from(at).ok().and_then(|at| self.values.get_mut(at)) {
-            *slot = value;
-        }
-    }
-
-    /// Replaces as many slots as `count` single offers would on average.
+    /// Offers a sample `count` times. Each offer has the same chance to be in the reservoir.
     fn offer_times(&mut self, value: i64, count: usize) {
         let first = count.min(self.max - self.values.len());
         self.values.extend(std::iter::repeat_n(value, first));

@@ -4,7 +4,7 @@ use peer::LogBatch;
 use proto::jute::{Error, Reader};
 use proto::{OpCode, TxnHeader, path};
 
-use super::{Advanced, Basic, Counter, KeyedSummary, Metrics, namespace};
+use super::{Advanced, Basic, Counter, KeyedSummary, Metrics, Runs, namespace};
 
 /// The totals of one batch.
 #[derive(Default)]
@@ -13,14 +13,14 @@ struct Sums {
     changes: i64,
     closed_sessions: usize,
     /// Bytes written below `namespace`, one sample per write. Consecutive writes mostly share it.
-    writes: Vec<i64>,
-    namespace: String,
+    writes: Runs,
+    namespace: Vec<u8>,
 }
 
 impl Metrics {
     /// Counts the transactions of a batch that is being logged. Every member sees all of them here.
     pub(crate) fn logging(&self, batch: &LogBatch, prep_ms: Option<i64>) {
-        let mut sums = Sums { writes: Vec::with_capacity(batch.len()), ..Sums::default() };
+        let mut sums = Sums::default();
         for (_, record) in batch.records() {
             // Undecodable records are not counted; replay reports them.
             let _ = self.record(&mut Reader::new(record), &mut sums);
@@ -38,7 +38,7 @@ impl Metrics {
     /// A member writes `/zookeeper/config` without a transaction when it begins to serve.
     pub(crate) fn config_written(&self, data_bytes: usize) {
         let bytes = (path::CONFIG.len() + data_bytes) as i64;
-        self.keyed(KeyedSummary::WritePerNamespace, "zookeeper", &[bytes]);
+        self.keyed(KeyedSummary::WritePerNamespace, "zookeeper", bytes);
     }
 
     fn record(&self, record: &mut Reader<'_>, sums: &mut Sums) -> Result<(), Error> {
@@ -82,20 +82,21 @@ impl Metrics {
     }
 
     fn write(&self, body: &mut Reader<'_>, has_data: bool, sums: &mut Sums) -> Result<(), Error> {
-        let path = body.string()?.unwrap_or_default();
+        let path = body.buffer()?.unwrap_or_default();
         let data = if has_data { body.buffer()? } else { None };
-        let Some(namespace) = namespace(&path) else { return Ok(()) };
+        let Some(namespace) = namespace(path) else { return Ok(()) };
         if sums.namespace != namespace {
             self.publish(sums);
             sums.namespace = namespace.to_owned();
         }
-        sums.writes.push((path.len() + data.map_or(0, <[u8]>::len)) as i64);
+        sums.writes.add((path.len() + data.map_or(0, <[u8]>::len)) as i64, 1);
         Ok(())
     }
 
     fn publish(&self, sums: &mut Sums) {
         if !sums.writes.is_empty() {
-            self.keyed(KeyedSummary::WritePerNamespace, &sums.namespace, &sums.writes);
+            let namespace = String::from_utf8_lossy(&sums.namespace);
+            self.keyed_runs(KeyedSummary::WritePerNamespace, &namespace, &sums.writes);
             sums.writes.clear();
         }
     }
