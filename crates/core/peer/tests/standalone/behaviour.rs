@@ -162,6 +162,25 @@ fn closing_a_session_leaves_what_somebody_else_created_anew() {
 }
 
 #[test]
+fn the_ephemerals_of_a_closing_session_are_gone_for_the_requests_behind_it() {
+    let mut world = World::new();
+    world.open(1);
+    world.open(2);
+    world.send(1, &[create("/p", 0), create("/p/a", 1), create("/p/b", 1), create("/c", 1)]);
+    world.sync();
+    world.take();
+    world.send(2, &[set("/p/a", b"changed")]);
+    world.send(1, &[close(), close()]);
+    world.send(2, &[set("/p/a", b""), delete("/p/b", -1), delete("/p", -1), create("/c", 1)]);
+    world.sync();
+    let mut errors = world.errors();
+    use ErrorCode::*;
+    assert_eq!(errors.split_off(errors.len() - 4), [NoNode, NoNode, Ok, Ok]);
+    assert_eq!((world.tree.find("/p"), world.tree.ephemeral_count()), (None, 1));
+    assert_eq!(world.tree.digest_mismatches(), 0);
+}
+
+#[test]
 fn nothing_starts_after_the_close_of_its_session() {
     let mut world = World::new();
     world.open(1);
