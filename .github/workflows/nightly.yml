@@ -32,7 +32,7 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: cargo xtask release --again --only build
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: program
@@ -72,14 +72,14 @@ jobs:
           go-version: "1.26"
           cache: false
       - run: interop/setup.sh
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: program
       # Artifacts lose their file modes.
       - run: chmod +x target/gate/oxkeeper
       - name: Restore the fuzzers' corpus
         if: matrix.prefix == 'fuzz-'
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v5
         with:
           path: fuzz/corpus
           key: fuzz-corpus-${{ github.run_id }}
@@ -89,11 +89,11 @@ jobs:
         timeout-minutes: 330
       - name: Keep the fuzzers' corpus
         if: always() && matrix.prefix == 'fuzz-'
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: fuzz/corpus
           key: fuzz-corpus-${{ github.run_id }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: results-${{ matrix.prefix }}

@@ -9,7 +9,7 @@ runs:
         git config --system --add safe.directory '*'
         apt-get update
         apt-get install -y --no-install-recommends iproute2 procps python3-venv
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         micromamba-binary-path: /usr/local/bin/micromamba
         init-shell: none
