@@ -125,6 +125,7 @@ schedules! {
     early_commit_silent
     early_commit_unlogged
     early_commit_unseen
+    early_commit_weights
     early_commit_wiped
     empty_first_start
     empty_majority

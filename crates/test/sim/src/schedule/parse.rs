@@ -41,6 +41,7 @@ fn set(knobs: &mut Knobs, knob: &str, value: &str) -> Option<()> {
         "observer_masters" => knobs.observer_masters = value.parse().ok()?,
         "read_only_clients" => knobs.read_only_clients = value.parse().ok()?,
         "local_sessions" => knobs.local_sessions = value.parse().ok()?,
+        "hierarchical" => knobs.hierarchical = value.parse().ok()?,
         "java_like" => knobs.java_like = value.parse().ok()?,
         "linearizable_reads" if value == "true" => {
             knobs.linearizable_reads = LinearizableReads::All;
