@@ -112,11 +112,11 @@ pub use error::{Error, Result};
 pub use incoming::Incoming;
 pub use incomplete_marker::IncompleteMarker;
 pub use names::{NamedFile, compression_of, log_name, logs, snapshot_name, snapshots, zxid_of};
-pub use purge::{RETAIN_MIN, Removed, oldest_kept, purge, remove_before};
+pub use purge::{RETAIN_MIN, Removed, oldest_kept, purge, purge_replaced, remove_before};
 pub use recover::{
     Note, Progress, Recovered, RecoveryError, RecoveryOptions, RecoverySink, is_marked_new, recover,
 };
 pub use salvage::Salvage;
-pub use set_aside::{Keep, REASON_FILE, SET_ASIDE_FOLDERS, copy_aside, remove_replaced, set_aside};
+pub use set_aside::{Keep, REASON_FILE, SET_ASIDE_FOLDERS, copy_aside, set_aside};
 pub use state::{Condition, EpochEnds, STATE_FILE, State, StateFile};
 pub use truncate::truncate;

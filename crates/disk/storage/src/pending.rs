@@ -134,6 +134,11 @@ pub(crate) fn finish(vfs: &dyn Vfs, dirs: &DataDirs, limits: Limits) -> Result<V
     Ok(made)
 }
 
+/// Whether a committed change is unfinished.
+pub(crate) fn exists(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<bool> {
+    Ok(next(vfs, &dirs.snap_dir())?.is_some())
+}
+
 fn next(vfs: &dyn Vfs, dir: &Path) -> Result<Option<Change>> {
     let changes: Vec<_> = files(vfs, dir)?.iter().filter_map(|name| Change::parse(name)).collect();
     let set_aside = changes.iter().find(|change| **change == Change::SetAside);

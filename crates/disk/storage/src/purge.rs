@@ -10,7 +10,7 @@ use proto::jute::Limits;
 use crate::names::zxid_of;
 use crate::snapshot::{SnapshotReader, valid_snapshots};
 use crate::vfs::Vfs;
-use crate::{DataDirs, Error, Keep, NamedFile, Result, log, logs, remove_replaced};
+use crate::{DataDirs, Error, Keep, NamedFile, Result, log, logs, pending, snapshots};
 
 /// A purge keeps at least this many snapshots, as in Java.
 pub const RETAIN_MIN: usize = 3;
@@ -45,10 +45,35 @@ pub fn purge(
     retain: usize,
     limits: Limits,
 ) -> Result<Vec<Removed>> {
-    match oldest_kept(vfs, dirs, retain, limits)? {
-        Some(snapshot) => remove_before(vfs, dirs, snapshot.zxid, limits),
-        None => Ok(Vec::new()),
+    let Some(kept) = oldest_kept(vfs, dirs, retain, limits)? else { return Ok(Vec::new()) };
+    let mut removed = remove_before(vfs, dirs, kept.zxid, limits)?;
+    removed.extend(purge_replaced(vfs, dirs, retain)?);
+    Ok(removed)
+}
+
+/// The last step of [`purge`], for the files that a leader's snapshot has replaced. Their snapshots
+/// count as the oldest among the `retain`, so the same files go as in Java, which leaves them in place.
+pub fn purge_replaced(vfs: &dyn Vfs, dirs: &DataDirs, retain: usize) -> Result<Vec<Removed>> {
+    let folder = Keep::UntilPurged.folder();
+    let (snap_dir, log_dir) = (dirs.snap_dir().join(folder), dirs.log_dir().join(folder));
+    let exists = |dir: &Path| vfs.metadata(dir).is_ok();
+    // An unfinished installation is still moving files there.
+    if !exists(&snap_dir) || !exists(&log_dir) || pending::exists(vfs, dirs)? {
+        return Ok(Vec::new());
     }
+    let (limit, first_log) = match retain.checked_sub(valid_snapshots(vfs, &dirs.snap_dir())?.len())
+    {
+        None | Some(0) => (Zxid(i64::MAX), Zxid(i64::MAX)),
+        Some(count) => {
+            let kept = snapshots(vfs, &snap_dir)?.into_iter().rev().take(count).next_back();
+            let limit = kept.map_or(Zxid::ZERO, |snapshot| snapshot.zxid);
+            let spanning = logs(vfs, &log_dir)?.into_iter().rfind(|log| log.zxid <= limit);
+            (limit, spanning.map_or(limit, |log| log.zxid))
+        }
+    };
+    let mut removed = remove_below(vfs, &snap_dir, "snapshot", limit)?;
+    removed.extend(remove_below(vfs, &log_dir, "log", first_log)?);
+    Ok(removed)
 }
 
 /// The first step of [`purge`], which reads: the oldest snapshot that it keeps.
@@ -86,13 +111,6 @@ pub fn remove_before(
     // Snapshots first: as long as one is there, so are the logs after it.
     let snapshots = remove_below(vfs, &snap_dir, "snapshot", limit)?;
     let mut removed = remove_below(vfs, &log_dir, "log", first_log)?;
-    // These files are older than any snapshot.
-    if !snapshots.is_empty()
-        && let Err(error) = remove_replaced(vfs, dirs)
-    {
-        let path = snap_dir.join(Keep::UntilPurged.folder());
-        removed.push(Removed { path, modified_ms: 0, failure: Some(io::Error::other(error)) });
-    }
     removed.extend(snapshots);
     for dir in [&log_dir, &snap_dir] {
         vfs.sync_dir(dir).map_err(Error::io("sync", dir))?;

@@ -27,7 +27,7 @@ const COPY_STEP_BYTES: usize = 1 << 20;
 pub enum Keep {
     /// As a damaged one: it has transactions that the new one may lack.
     SetAside,
-    /// Until it is purged, as in Java: it is needed only if the snapshot turns out to be wrong.
+    /// Until it is [purged](crate::purge_replaced), as in Java: it is needed only if the snapshot turns out to be wrong.
     UntilPurged,
 }
 
@@ -70,7 +70,7 @@ impl Keep {
 }
 
 /// Removes what was kept [until it is purged](Keep::UntilPurged).
-pub fn remove_replaced(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
+fn remove_replaced(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
     for folder in both_dirs(dirs).iter().map(|dir| dir.join(Keep::UntilPurged.folder())) {
         if vfs.metadata(&folder).is_ok() {
             remove_files(vfs, &folder, |_| true)?;

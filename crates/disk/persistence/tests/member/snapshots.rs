@@ -42,7 +42,7 @@ fn a_snapshot_that_contradicts_its_digest_is_not_written() {
 }
 
 #[test]
-fn replaced_files_stay_until_a_later_snapshot_is_purged() {
+fn replaced_files_stay_while_they_are_among_the_retained_snapshots() {
     let (vfs, mut disk) = ten_writes();
     for _ in 0..3 {
         let install = receive(&vfs, &mut disk, false);
@@ -50,7 +50,7 @@ fn replaced_files_stay_until_a_later_snapshot_is_purged() {
     }
     disk.execute(StorageCommand::ConfirmCopy).unwrap();
     let files = files(&vfs);
-    for counter in 11..=13 {
+    for counter in 11..=12 {
         storage::purge(&vfs, &files.dirs, 3, files.recovery.limits).unwrap();
         assert!(vfs.read(REPLACED_LOG).is_ok(), "{counter}");
         let zxid = Zxid::new(1, counter);
@@ -61,6 +61,32 @@ fn replaced_files_stay_until_a_later_snapshot_is_purged() {
     storage::purge(&vfs, &files.dirs, 3, files.recovery.limits).unwrap();
     assert!(vfs.read(REPLACED_LOG).is_err());
     assert_eq!(start(&vfs).1.copy_of, None);
+}
+
+#[test]
+fn a_purge_does_not_disturb_an_interrupted_installation() {
+    for call in 0.. {
+        let (vfs, mut disk) = ten_writes();
+        for counter in 11..=14 {
+            let zxid = Zxid::new(1, counter);
+            disk.roll().unwrap();
+            disk.append(zxid, &error_txn(zxid)).unwrap();
+            disk.commit().unwrap();
+            write_snapshot(&files(&vfs), 0).unwrap();
+        }
+        let install = receive(&vfs, &mut disk, false);
+        vfs.stop_at(vfs.calls() + call);
+        let is_done = disk.execute(install).is_ok();
+        let vfs = vfs.crash(Crash::KeepAll);
+        storage::purge(&vfs, &files(&vfs).dirs, 3, files(&vfs).recovery.limits).unwrap();
+        assert_eq!(start(&vfs).1.integrity, Integrity::Intact, "call {call}");
+        if is_done {
+            let kept = storage::snapshots(&vfs, "/data/version-2/set-aside.replaced".as_ref());
+            let kept = Vec::from_iter(kept.unwrap().iter().map(|file| file.zxid.counter()));
+            assert_eq!(kept, [13, 14]);
+            break;
+        }
+    }
 }
 
 #[test]

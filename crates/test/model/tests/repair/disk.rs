@@ -160,12 +160,9 @@ impl Disk {
     }
 
     pub fn persist(&mut self, change: Durable) -> Durable {
-        match change {
-            Durable::CurrentEpoch(_) => {
-                self.is_unsynchronized = false;
-                self.is_incomplete = false;
-            }
-            _ => {}
+        if let Durable::CurrentEpoch(_) = change {
+            self.is_unsynchronized = false;
+            self.is_incomplete = false;
         }
         self.state.note(change);
         change

@@ -12,7 +12,7 @@ use persistence::Files;
 use proto::Zxid;
 use storage::vfs::{OsVfs, Vfs};
 use storage::{DataDirs, NamedFile, RETAIN_MIN};
-use tracing::{debug, error, info, warn};
+use tracing::{error, info, warn};
 
 use self::plan::Plan;
 use super::core::CoreHandle;
@@ -80,8 +80,8 @@ impl PurgeThread {
         let was_full = shared.disk.take_full();
         let plan = Plan::new(&shared.config.purge, usage, was_full);
         shared.disk.wake_every(plan.wake_bytes);
-        if plan.removes_replaced {
-            remove_replaced(&self.files.dirs, &shared.disk);
+        if plan.purges_replaced {
+            purge_replaced(&self.files.dirs, &shared.disk);
         }
         if plan.wants_snapshot {
             self.ask_for_snapshot();
@@ -182,9 +182,9 @@ pub(crate) fn purge_if_full(config: &Config, dirs: &DataDirs, was_full: bool) {
     let Ok(usage) = disk.usage(dirs) else { return };
     let mut volumes = [usage.snap_volume, usage.log_volume].into_iter().flatten();
     let is_full = was_full || volumes.any(|volume| volume.free_bytes < START_MIN_BYTES);
-    let Plan { removed, removes_replaced, .. } = Plan::new(&config.purge, &usage, is_full);
-    if is_full && removes_replaced {
-        remove_replaced(dirs, &disk);
+    let Plan { removed, purges_replaced, .. } = Plan::new(&config.purge, &usage, is_full);
+    if is_full && purges_replaced {
+        purge_replaced(dirs, &disk);
     }
     if is_full && removed > 0 {
         info!("Disk space is short: purging before the start");
@@ -192,12 +192,13 @@ pub(crate) fn purge_if_full(config: &Config, dirs: &DataDirs, was_full: bool) {
     }
 }
 
-fn remove_replaced(dirs: &DataDirs, disk: &DiskStatus) {
+/// Makes room among the files that a leader's snapshot has replaced.
+fn purge_replaced(dirs: &DataDirs, disk: &DiskStatus) {
     let _alone = disk.lock_removal();
-    match storage::remove_replaced(&OsVfs, dirs) {
-        Ok(()) => info!("Purged the files that a leader's snapshot had replaced, to make room"),
-        // It is tried again every second.
-        Err(error) => debug!("Cannot purge: {error}"),
+    // It is tried again every second, so a failure is left for the next purge to report.
+    let removed = storage::purge_replaced(&OsVfs, dirs, RETAIN_MIN).unwrap_or_default();
+    for file in removed.iter().filter(|file| file.failure.is_none()) {
+        info!("Removing file: {}", file.path.display());
     }
 }
 
@@ -220,7 +221,10 @@ fn purge(
         if !is_unchanged(&kept) || oldest_read().is_some_and(|zxid| zxid < kept.zxid) {
             return Ok(None);
         }
-        storage::remove_before(&OsVfs, dirs, kept.zxid, settings::limits(config)).map(Some)
+        let mut removed =
+            storage::remove_before(&OsVfs, dirs, kept.zxid, settings::limits(config))?;
+        removed.extend(storage::purge_replaced(&OsVfs, dirs, retain)?);
+        Ok::<_, storage::Error>(Some(removed))
     };
     match run() {
         Ok(None) => return false,

@@ -25,8 +25,8 @@ pub(super) struct Plan {
     pub(super) removed: usize,
     /// Whether autopurge, and not the limit, has decided how many snapshots go.
     pub(super) is_for_space: bool,
-    /// Whether the files go that a leader's snapshot has replaced.
-    pub(super) removes_replaced: bool,
+    /// Whether room is needed among the files that a leader's snapshot has replaced.
+    pub(super) purges_replaced: bool,
     pub(super) wants_snapshot: bool,
     /// See [`crate::observe::disk::DiskStatus::wake_every`].
     pub(super) wake_bytes: u64,
@@ -76,7 +76,7 @@ impl Plan {
                     usage.logged_bytes > (room / (2 * LOGS_KEPT)).max(snapshot_bytes);
             }
         }
-        plan.removes_replaced = needs_room && replaced_snapshots + replaced_logs > 0;
+        plan.purges_replaced = needs_room && replaced_snapshots + replaced_logs > 0;
         // A snapshot must not take the last space from the log.
         plan.wants_snapshot &=
             usage.snap_volume.is_none_or(|volume| volume.free_bytes > 2 * snapshot_bytes);
@@ -137,7 +137,7 @@ mod tests {
     fn replaced_files_go_early_only_if_room_is_needed() {
         let removes = |config: &Purge, free| {
             let usage = DiskUsage { replaced_bytes: (100, 900), ..usage(free, free) };
-            Plan::new(config, &usage, false).removes_replaced
+            Plan::new(config, &usage, false).purges_replaced
         };
         assert!(!removes(&AUTO, 50_000) && removes(&AUTO, 100));
         assert!(!removes(&OFF, 100));
