@@ -77,6 +77,13 @@ impl Outbound {
         self.bytes.clear();
     }
 
+    /// Frees a large buffer to which nothing was appended after all.
+    pub fn release_if_unused(&mut self) {
+        if self.bytes.is_empty() {
+            self.clear();
+        }
+    }
+
     /// Moves the rest to the front once the part sent is the larger one, so that every byte is
     /// moved at most once on average.
     fn compact(&mut self) {
@@ -108,6 +115,17 @@ mod tests {
         fn flush(&mut self) -> io::Result<()> {
             Ok(())
         }
+    }
+
+    #[test]
+    fn a_buffer_for_the_expected_output_is_not_kept_empty() {
+        let mut out = Outbound::default();
+        out.buffer().extend_from_slice(&[0; 20_000]);
+        out.flush(Vec::new()).unwrap();
+        assert_eq!(out.bytes.capacity(), 0);
+        assert!(out.buffer().capacity() >= 20_000);
+        out.release_if_unused();
+        assert_eq!(out.bytes.capacity(), 0);
     }
 
     #[test]

@@ -130,6 +130,7 @@ impl IoThread<'_> {
         let Some(conn) = self.conns.get_mut(&id) else { return };
         conn.schedule.turn_ended(self.handler.turn.is_used_up(&shared.clock));
         conn.inbound.keep_rest(bytes, at);
+        conn.out.ready.release_if_unused();
         if !conn.out.is_empty() || conn.lifecycle.is_closing() {
             self.mark_dirty(id);
         } else {
