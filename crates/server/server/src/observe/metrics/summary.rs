@@ -248,9 +248,10 @@ impl Reservoir {
         self.seen += count as u64;
         let share = (count - first) as f64 * self.max as f64 / self.seen as f64;
         let chance = (self.next_random() >> 11) as f64 / (1_u64 << 53) as f64;
-        for _ in 0..(share + chance) as usize {
-            let at = self.next_random() as usize % self.max;
-            self.values[at] = value;
+        // Distinct slots, or too many old samples would survive a long run.
+        let start = self.next_random() as usize % self.max;
+        for at in start..start + (share + chance) as usize {
+            self.values[at % self.max] = value;
         }
     }
 
@@ -313,6 +314,14 @@ mod tests {
         let sorted = percentiles.distribution().sorted;
         let ones = sorted.iter().sum::<i64>() as usize;
         assert!((RESERVOIR / 3..RESERVOIR * 2 / 3).contains(&ones), "{ones} of {RESERVOIR}");
+    }
+
+    #[test]
+    fn a_long_run_displaces_nearly_all_earlier_samples() {
+        let percentiles = Percentiles::new(Samples::All);
+        percentiles.add_times(8, 500);
+        percentiles.add_times(0, 1_000_000);
+        assert_eq!(percentiles.distribution().quantile(0.99), 0);
     }
 
     #[test]
