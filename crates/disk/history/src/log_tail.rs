@@ -76,14 +76,14 @@ impl LogTail {
     }
 
     /// About `max_bytes` of the runs with the records after `position`. `None` unless the tail has
-    /// both `position` and `upto`.
+    /// all of them up to `upto`.
     pub(crate) fn after(
         &self,
         position: Zxid,
         upto: Zxid,
         max_bytes: usize,
     ) -> Option<Vec<Arc<Run>>> {
-        if position < self.runs.front()?.first || self.runs.back()?.last() < upto {
+        if position.next() < self.runs.front()?.first || self.runs.back()?.last() < upto {
             return None;
         }
         let first = self.runs.partition_point(|run| run.last() <= position);

@@ -318,6 +318,11 @@ fn a_reader_follows_the_log_in_memory_and_falls_back_to_the_files() {
     server.write(&all[7..]);
     let from_files = Vec::from_iter(all[7..].iter().map(|zxid| (*zxid, false)));
     assert_eq!(read(), from_files, "beyond the limit of memory");
+    let (durable, next) = (Zxid::new(2, 300), Zxid::new(2, 301));
+    history.forget_logged();
+    log(&[next]);
+    server.publish(next, durable);
+    assert_eq!(read(), [(next, true)], "although the local disk lags");
 }
 
 #[test]

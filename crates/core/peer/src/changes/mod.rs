@@ -181,7 +181,7 @@ impl Nodes for DataTree {
     }
 }
 
-/// Appends the changes of a transaction, in the order in which they take effect. A refused request
+/// Appends the changes of a transaction, those of a multi in the order of its parts. A refused request
 /// and a failed multi have none.
 pub fn resolve(record: &TxnRecord, before: &impl Nodes, changes: &mut Vec<Change>) {
     let first = changes.len();
@@ -256,7 +256,7 @@ impl<N: Nodes> Resolver<'_, N> {
         }
     }
 
-    /// As in the tree: the listed ephemerals, then those that an old log does not list.
+    /// The listed ephemerals, then by their paths those that the transaction does not list.
     fn close_session(&mut self, listed: &[Arc<str>]) {
         let known: BTreeSet<&Arc<str>> = listed.iter().collect();
         let owned = self.before.owned_by(self.record.header.client_id);
