@@ -99,10 +99,10 @@ schedules! {
     damage_other_ensemble
     damage_other_ensemble_leader
     damage_other_ensemble_supersedes
+    damage_restore_then_log
     damage_state_file_follower
     damage_state_files
     damage_state_files_observer
-    damage_restore_then_log
     damage_state_then_log
     diverged_copy
     diverged_during_backoff
