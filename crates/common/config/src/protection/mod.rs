@@ -5,11 +5,13 @@
 
 mod spelling;
 pub mod table;
+mod words;
 mod written;
 
 use self::table::{Kind, meant_level};
 use self::written::Line;
 pub use self::written::Written;
+use crate::environment::variables::parse_flag;
 use crate::keys::{self, KeySpec, Status, Style};
 use crate::{Error, Origin, sections, suggest, values};
 
@@ -197,6 +199,10 @@ fn right_name(line: &Line, written: &Written) -> Option<String> {
     }
     let kind = Kind::of(meant.name())?;
     let asked = match kind {
+        Kind::Levels(levels) if line.name.to_lowercase().contains("disable") => {
+            let opposite = parse_flag(&line.value).map(|is_on| (!is_on).to_string());
+            asked_level(levels, &opposite.unwrap_or_default())
+        }
         Kind::Levels(levels) => asked_level(levels, &line.value),
         // Such a value shows that another setting was meant.
         Kind::Address if line.value.parse::<u16>().is_ok() => return None,

@@ -1,6 +1,7 @@
 //! Finds the setting that was meant by a name which the server does not read.
 
 use super::table::Kind;
+use super::words::{distance, letters};
 use crate::keys::{self, KeySpec};
 use crate::suggest;
 
@@ -15,10 +16,7 @@ pub fn of_key(key: &str, value: &str) -> Option<&'static KeySpec> {
     let key = after_prefix(key, "zookeeper").unwrap_or(key);
     let is_likely = |name: &&str| Kind::of(name).is_some() || suggest::is_slip(key, name);
     same_letters(key)
-        .or_else(|| {
-            let alike = keys::all().filter(|spec| has_same_words(key, spec.name()));
-            alike.min_by_key(|spec| words(spec.name()).len())
-        })
+        .or_else(|| same_words(key, value))
         .or_else(|| suggest::key(key).filter(is_likely).and_then(keys::by_key))
         .or_else(|| longer_or_shorter(key, value))
 }
@@ -33,7 +31,7 @@ pub fn of_flag(name: &str, value: &str) -> Option<&'static KeySpec> {
         of_key(name, value)
     } else if suggest::is_slip(name, JAAS_FILE)
         || name.starts_with(JAAS_FILE)
-        || has_same_words(name, JAAS_FILE)
+        || distance(name, JAAS_FILE).is_some()
     {
         keys::by_property(JAAS_FILE)
     } else {
@@ -64,6 +62,14 @@ fn same_letters(name: &str) -> Option<&'static KeySpec> {
     keys::all().find(|spec| bare(spec.name()) == wanted)
 }
 
+/// A far name counts only if it is a security setting that `value` fits.
+fn same_words(key: &str, value: &str) -> Option<&'static KeySpec> {
+    let fits = |spec: &KeySpec| Kind::of(spec.name()).is_some_and(|kind| kind.fits(value));
+    let alike = keys::all().filter_map(|spec| Some((distance(key, spec.name())?, spec)));
+    let alike = alike.filter(|(distance, spec)| !distance.is_far() || fits(spec));
+    alike.min_by_key(|(distance, _)| *distance).map(|(_, spec)| spec)
+}
+
 /// The setting that begins with `key`, or else the longest security setting that `key` contains and
 /// `value` fits. The value keeps `ssl.quorum.provider=JDK` from meaning `sslQuorum`.
 fn longer_or_shorter(key: &str, value: &str) -> Option<&'static KeySpec> {
@@ -81,39 +87,4 @@ fn longer_or_shorter(key: &str, value: &str) -> Option<&'static KeySpec> {
     };
     let contained = || keys::all().filter(is_contained).max_by_key(|spec| spec.name().len());
     keys::all().find(is_begun).or_else(contained)
-}
-
-fn letters(name: &str) -> String {
-    name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect()
-}
-
-/// Whether `key` has most words of `name`, in any order, and no other but "enable".
-fn has_same_words(key: &str, name: &str) -> bool {
-    let mut missing = words(name);
-    let mut found = 0;
-    for word in words(key) {
-        match missing.iter().position(|known| *known == word) {
-            Some(at) => {
-                missing.remove(at);
-                found += 1;
-            }
-            None if word == "enable" => {}
-            None => return false,
-        }
-    }
-    found >= 2 && found > missing.len()
-}
-
-/// Splits at punctuation, and where a capital follows a small letter.
-fn words(name: &str) -> Vec<String> {
-    let mut spaced = String::new();
-    for letter in name.replace("SASL", "Sasl").chars() {
-        if letter.is_ascii_uppercase() && spaced.ends_with(|c: char| c.is_ascii_lowercase()) {
-            spaced.push('.');
-        }
-        spaced.push(letter);
-    }
-    let spaced = spaced.to_ascii_lowercase().replace("authentication", "auth");
-    let spaced = spaced.replace("enabled", "enable").replace("required", "require");
-    spaced.split(['.', '_', '-']).map(str::to_owned).collect()
 }
