@@ -32,6 +32,8 @@ pub struct SystemProperties {
     jvm: BTreeMap<String, Property>,
     /// The names of the flags without `=`.
     bare: Vec<String>,
+    /// Every option as it was written, also an overridden one, and where it was given last.
+    options: BTreeMap<String, Origin>,
     ignored: Vec<Note>,
     /// What follows each `-javaagent:`.
     agents: Vec<String>,
@@ -144,6 +146,11 @@ impl SystemProperties {
         self.jvm.iter().map(|(name, property)| (name.as_str(), property))
     }
 
+    /// They may hold secrets.
+    pub(crate) fn options(&self) -> &BTreeMap<String, Origin> {
+        &self.options
+    }
+
     pub(crate) fn is_bare(&self, name: &str) -> bool {
         self.bare.iter().any(|bare| bare == name)
     }
@@ -157,6 +164,7 @@ impl SystemProperties {
             self.jvm.entry(name).or_insert(property);
         }
         self.bare.extend(other.bare);
+        self.options.extend(other.options);
     }
 
     /// Options that could not be read, and why. They may have asked for authentication or TLS.
@@ -229,6 +237,7 @@ impl SystemProperties {
                 }
             }
         }
+        self.options.extend(words.iter().map(|word| (word.clone(), origin.clone())));
         self.add_words(words.iter().map(String::as_str), origin);
     }
 

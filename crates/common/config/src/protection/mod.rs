@@ -8,12 +8,14 @@ pub mod table;
 mod words;
 mod written;
 
+use std::collections::BTreeSet;
+
 use self::table::{Kind, meant_level};
 use self::written::Line;
 pub use self::written::Written;
 use crate::environment::variables::parse_flag;
 use crate::keys::{self, KeySpec, Status, Style};
-use crate::{Error, Origin, sections, suggest, values};
+use crate::{Error, Origin, secrets, sections, suggest, values};
 
 /// Adds all mistakes to the result of loading, so that one attempt shows them.
 pub fn check<T>(written: &Written, loaded: Result<T, Error>) -> Result<T, Error> {
@@ -41,7 +43,10 @@ pub fn mistakes(written: &Written) -> Vec<Error> {
     let is_meant = |line: &&Line| !line.name.starts_with([';', '/']);
     let in_lines = written.lines().iter().filter(is_meant).filter_map(mistake);
     let words = written.other_words().iter();
-    in_lines.chain(words.filter_map(|(word, at)| setting_inside(word, at, written))).collect()
+    let in_words = words.filter_map(|(word, at)| setting_inside(word, at, written));
+    // The value of a flag is among both.
+    let mut said = BTreeSet::new();
+    in_lines.chain(in_words).filter(|error| said.insert(error.to_string())).collect()
 }
 
 /// Whether loading itself refuses a bad value.
@@ -76,10 +81,19 @@ fn bad_value(line: &Line, spec: &KeySpec) -> Option<Error> {
             let case = if matches!(style, Style::ExactWord(_)) { ", in lower case" } else { "" };
             format!("{}{case}", levels.join(" or "))
         }
+        _ if has_flag_inside(&line.value) => "separated from the next flag".to_owned(),
         _ if spec.name() == "authProvider.*" => mistyped_provider(&line.value)?,
         _ => return None,
     };
     Some(must_be(line, &allowed))
+}
+
+fn has_flag_inside(value: &str) -> bool {
+    value.split_once('=').is_some_and(|(before, _)| ends_with_flag(before))
+}
+
+fn ends_with_flag(text: &str) -> bool {
+    text.strip_suffix(spelling::last_name(text)).is_some_and(|before| before.ends_with("-D"))
 }
 
 /// An empty restriction may come from a template with an unset variable.
@@ -97,7 +111,7 @@ fn must_be(line: &Line, allowed: &str) -> Error {
     Error::Value {
         origin: line.origin.clone(),
         key: line.name.clone(),
-        value: line.value.clone(),
+        value: secrets::hide_in_text(&line.value).into_owned(),
         reason,
     }
 }
@@ -132,7 +146,9 @@ fn mistyped_provider(value: &str) -> Option<String> {
     let is_foreign = !package.is_empty() && !package.starts_with("org.apache.zookeeper");
     let ending = format!(".{}", name.to_lowercase());
     let meant = classes.into_iter().find(|class| {
-        suggest::is_slip(bare, class) || !is_foreign && class.to_lowercase().ends_with(&ending)
+        suggest::is_slip(bare, class)
+            || bare.starts_with(class)
+            || !is_foreign && class.to_lowercase().ends_with(&ending)
     })?;
     (!classes.contains(&value)).then(|| meant.to_owned())
 }
@@ -141,20 +157,29 @@ fn mistyped_provider(value: &str) -> Option<String> {
 /// or a damaged `-D`.
 fn setting_inside(text: &str, origin: &Origin, written: &Written) -> Option<Error> {
     const SEPARATORS: [char; 2] = ['=', ':'];
-    let text = text.split('#').next()?;
+    let is_in_file = matches!(origin, Origin::File { .. });
+    let text = if is_in_file { text.split('#').next()? } else { text };
     // In a flag, a bare name may be part of another program's options.
     let is_ours = |before: &str| {
-        matches!(origin, Origin::File { .. })
-            || ["keeper.", "java.security."].iter().any(|prefix| before.contains(prefix))
+        is_in_file || ["keeper.", "java.security."].iter().any(|prefix| before.contains(prefix))
     };
     // A value may contain separators too, as an IPv6 address does.
-    let pairs = text
-        .match_indices(SEPARATORS)
-        .map(|(at, _)| (text[..at].rsplit(SEPARATORS).next().unwrap_or_default(), &text[at + 1..]));
-    pairs.filter(|(before, _)| is_ours(before)).find_map(|(before, after)| {
+    text.match_indices(SEPARATORS).find_map(|(at, separator)| {
+        let before = text[..at].rsplit(SEPARATORS).next()?;
+        let value = text[at + 1..].split_whitespace().next()?;
+        let name = spelling::last_name(before);
+        let spec = match spelling::at_end(before).filter(|_| is_ours(before)) {
+            Some(exact) => exact,
+            // A host may be named like a setting, and a colon follows it.
+            None if separator == ":" => return None,
+            None if ends_with_flag(before) => spelling::of_flag(name, value)?,
+            None if is_in_file => spelling::of_key(name, value)?,
+            None if is_ours(name) => spelling::of_flag(name, value)?,
+            None => return None,
+        };
         let inner = Line {
-            name: example_name(spelling::at_end(before)?.name()),
-            value: after.split_whitespace().next()?.to_owned(),
+            name: example_name(spec.name()),
+            value: value.to_owned(),
             origin: origin.clone(),
             spec: None,
             is_bare: false,

@@ -48,6 +48,14 @@ pub fn at_end(text: &str) -> Option<&'static KeySpec> {
     found.max_by_key(|spec| spec.name().len())
 }
 
+/// The name that ends `text`. It begins after a `-D`, or after a character that no name has.
+pub fn last_name(text: &str) -> &str {
+    let is_foreign = |c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c);
+    let word =
+        text.trim_end_matches([' ', '"', '\'']).rsplit(is_foreign).next().unwrap_or_default();
+    word.rsplit_once("-D").map_or(word, |(_, name)| name)
+}
+
 /// What follows `prefix`, which may be mistyped after its first letter.
 fn after_prefix<'a>(name: &'a str, prefix: &str) -> Option<&'a str> {
     let (first, rest) = name.split_once(['.', '_'])?;

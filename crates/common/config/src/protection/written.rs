@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use super::spelling::last_name;
 use crate::keys::{self, KeySpec};
-use crate::{Config, Note, Origin, Properties, SystemProperties, values};
+use crate::{Config, Origin, Properties, SystemProperties, values};
 
 /// A line of the file, or a flag.
 pub struct Line {
@@ -20,7 +21,7 @@ pub struct Line {
 /// What the operator has written, without the flags that the file overrides.
 pub struct Written {
     lines: Vec<Line>,
-    /// The JVM options that are not `-D` flags, and the values of the overridden flags.
+    /// All JVM options; of a well-formed `-D` flag only the value.
     other_words: Vec<(String, Origin)>,
     /// The defaults that follow from other settings, by their keys.
     implied: Vec<(&'static str, String)>,
@@ -40,7 +41,6 @@ impl Written {
     ) -> Self {
         let mut lines =
             file.map(|(path, text, file)| lines_of(path, text, file)).unwrap_or_default();
-        let mut other_words = Vec::new();
         for (name, flag) in flags.iter().chain(flags.jvm_properties()) {
             let key = name.strip_prefix("zookeeper.").unwrap_or(name);
             // Only Java's test controller reads zookeeper.clientPortAddress.
@@ -48,9 +48,7 @@ impl Written {
             let overrides =
                 |line: &Line| line.is_in_file() && line.spec == spec && line.name == key;
             let origin = flag.origin.clone();
-            if lines.iter().any(overrides) {
-                other_words.push((flag.value.clone(), origin));
-            } else {
+            if !lines.iter().any(overrides) {
                 lines.push(Line {
                     name: name.to_owned(),
                     value: flag.value.clone(),
@@ -60,12 +58,10 @@ impl Written {
                 });
             }
         }
-        other_words.extend(flags.ignored().iter().filter_map(|note| match note {
-            Note::JvmOnly { flag, origin } if !flag.starts_with("-D") => {
-                Some((flag.clone(), origin.clone()))
-            }
-            _ => None,
-        }));
+        let options = flags.options().iter();
+        let other_words = options
+            .map(|(option, origin)| (without_name(option).to_owned(), origin.clone()))
+            .collect();
         Written { lines, other_words, implied: loaded.map(implied).unwrap_or_default() }
     }
 
@@ -89,6 +85,13 @@ impl Written {
     pub fn has_server_list(&self) -> bool {
         let mut names = self.lines.iter().filter_map(|line| line.spec?.key);
         names.any(|name| matches!(name, "server.N" | "dynamicConfigFile"))
+    }
+}
+
+fn without_name(option: &str) -> &str {
+    match option.strip_prefix("-D").and_then(|flag| flag.split_once('=')) {
+        Some((name, value)) if last_name(name) == name => value,
+        _ => option,
     }
 }
 

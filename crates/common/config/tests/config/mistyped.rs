@@ -118,6 +118,47 @@ fn a_damaged_flag_is_refused() {
 }
 
 #[test]
+fn a_flag_that_is_glued_to_any_option_is_refused() {
+    let options = [
+        "-Xmx1g",
+        "-Dverbose",
+        "-Dcolor=#fff",
+        "-Dtwice=1",
+        "-Djavax.net.ssl.keyStorePassword=hunter2",
+        "-agentlib:probe=password=hunter2",
+        "-javaagent:/jmx.jar=7000:/rules.yml",
+    ];
+    let names = ["zookeeper.audit.enable", "zookeeper.audit.enabled", "audit.enable"];
+    for option in options {
+        for glue in ["", ",", ";", "\"\"", "\\n", " "] {
+            for flag in names.map(|name| format!("{option}{glue}-D{name}=true")) {
+                let error = Server::new().load_with(&[&flag, "-Dtwice=2"]).expect_err(&flag);
+                let text = error.to_string();
+                assert_eq!(text.matches("mean -Dzookeeper.audit.enable").count(), 1, "{text}");
+                assert!(!text.contains("hunter2"), "{text}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_security_setting_with_other_text_around_it_is_refused() {
+    for flag in [
+        &format!("-Dzookeeper.authProvider.1={SASL}-Xmx1g"),
+        "-Dzookeeper.ensembleAuthName=prod,-Dpassword=hunter2",
+        "-D\"zookeeper.audit.enable=true\"",
+        "-Dzookeeper.audit.enable:true",
+        "-Xmx1g-Dzookeeper.oxkeeper.tls.dir=/tls",
+        "-Xmx1g-Doxkeeper.console=off",
+        "-Xmx1g-Djava.security.auth.login.config=/jaas",
+    ] {
+        let error = Server::new().load_with(&[flag]).expect_err(flag).to_string();
+        assert!(error.contains("security setting") && !error.contains("hunter2"), "{error}");
+    }
+    assert!(Server::new().load("vendor=a, sslClientPort=2281").is_err());
+}
+
+#[test]
 fn what_guides_recommend_and_costs_no_protection_starts() {
     let lines = [
         "dataDir=%",
