@@ -58,18 +58,33 @@ pub fn check_client_port(site: &Site, login: Login, place: Place) -> Vec<String>
     check(site, login, place, rows)
 }
 
+/// Without a login, a caller gets to the second member only from a place that its admin port is open to.
 fn check_forwarding(setup: Setup) {
-    let Some(site) = Site::start_pair(setup, &[]) else { return };
+    let open = ["admin.enableServer=true", "admin.serverPort=8082"];
+    let on_loopback = [&open[..], &["admin.serverAddress=127.0.0.1"]].concat();
+    check_pair(setup, &[], &[]);
+    check_pair(setup, &on_loopback, &[Place::Local]);
+    check_pair(setup, &open, &[Place::Local, Place::Remote, Place::Proxy]);
+}
+
+fn check_pair(setup: Setup, of_second: &[&str], open_to: &[Place]) {
+    let Some(site) = Site::start_pair(setup, of_second) else { return };
     for login in Login::ALL {
         for place in [Place::Local, Place::Remote, Place::Proxy] {
+            let is_admitted = has_login(setup, login)
+                || open_to.contains(&place) && is_administrator(setup, login, place);
             let rows = FORWARDED.split(", ").flat_map(|line| {
                 [
-                    (8080, below("/servers/2", line), is_administrator(setup, login, place)),
+                    (8080, below("/servers/2", line), is_admitted),
                     (2181, below("/oxkeeper/servers/2", line), has_login(setup, login)),
                 ]
             });
             let faults = check(&site, login, place, rows.collect());
-            assert!(faults.is_empty(), "{login:?}, {place:?}:\n{}", faults.join("\n"));
+            assert!(
+                faults.is_empty(),
+                "{of_second:?}, {login:?}, {place:?}:\n{}",
+                faults.join("\n")
+            );
         }
     }
     let ask = |line| site.ask(line, Login::Super, Place::Remote);
@@ -86,18 +101,23 @@ fn with_an_open_root() {
 }
 
 #[test]
+fn with_an_open_root_that_is_trusted() {
+    check_forwarding(Setup::TrustedOpenRoot);
+}
+
+#[test]
 fn with_a_closed_root() {
     check_forwarding(Setup::ClosedRoot);
 }
 
 #[test]
 fn with_users_and_roles() {
-    check_forwarding(Setup::Roles);
+    check_pair(Setup::Roles, &[], &[]);
 }
 
 #[test]
 fn with_required_sasl() {
-    check_forwarding(Setup::RequiredSasl);
+    check_pair(Setup::RequiredSasl, &[], &[]);
 }
 
 #[test]

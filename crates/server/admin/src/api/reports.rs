@@ -5,7 +5,6 @@ use std::time::Duration;
 use admin_types::query::Query;
 use admin_types::report::Report;
 use admin_types::slow::THRESHOLD_ROUTE;
-use axum::http::StatusCode;
 use client::Server;
 use futures_util::future::join_all;
 use ops::reports::incidents::by_own_clock;
@@ -53,7 +52,7 @@ impl Reports<'_> {
         let address = member.port.map_or(host.clone(), |port| Server { host, port }.to_string());
         let report = if member.is_own { Ok(own.clone()) } else { self.forward(member).await };
         let report = match report {
-            Err(error) if error.status == StatusCode::NOT_FOUND && member.port.is_some() => {
+            Err(error) if forward::needs_client_port(&error) && member.port.is_some() => {
                 self.ask_client_port(member, &address).await
             }
             report => report.map_err(|error| error.message()),
@@ -78,7 +77,7 @@ impl Reports<'_> {
         Ok(by_own_clock(report, asked_ms))
     }
 
-    /// For an earlier release, which takes no forwarded requests.
+    /// For a member that does not take this caller's forwarded requests.
     async fn ask_client_port(&self, member: &MemberPort, address: &str) -> Result<Report, String> {
         let client = self
             .api

@@ -88,8 +88,7 @@ async fn ask(api: &Api, access: &Access, member: &MemberPort) -> ServerRefusals 
     let address = member.port.map_or(host.clone(), |port| Server { host, port }.to_string());
     if !member.is_own {
         match forward::report(access, member.id, ACCESS_STATUS, None).await {
-            // An earlier release is asked at its client port.
-            Err(error) if error.status == StatusCode::NOT_FOUND => {}
+            Err(error) if forward::needs_client_port(&error) => {}
             status => {
                 let status = status.map_err(|error| error.message());
                 return ServerRefusals::new(Some(member.id), address, status);

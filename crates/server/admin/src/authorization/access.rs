@@ -147,7 +147,7 @@ impl Access {
 
     /// Decides by the present ACL of `/` whether the caller has a capability, and logs nothing.
     pub(crate) fn authorize(&self, capability: Capability) -> Result<Grant, Denial> {
-        if self.entrance != Entrance::ClientPort {
+        if !self.bypasses_admin_port() {
             return self.server.authorize(self.principal(), capability, self.interface);
         }
         // A site may rely on its closed admin port, so neither an address nor an ACL counts here.
@@ -155,8 +155,24 @@ impl Access {
         let login = Principal { ids: &ids, ..self.principal() };
         match self.server.authorize(login, capability, self.interface) {
             Ok(Grant::RootAcl | Grant::OwnMachine | Grant::OpenRoot)
-            | Err(Denial::NotLocal | Denial::OnlyNamed) => Err(Denial::NotNamed),
+            | Err(Denial::NotLocal | Denial::OnlyNamed | Denial::OtherAccount) => {
+                let is_forwarded = self.entrance == Entrance::Member;
+                Err(if is_forwarded { Denial::AdminPortClosed } else { Denial::NotNamed })
+            }
             outcome => outcome,
+        }
+    }
+
+    /// A forwarded caller has come to the sender's admin port. It bypasses this server's if that is
+    /// closed to callers from such a place.
+    fn bypasses_admin_port(&self) -> bool {
+        match self.entrance {
+            Entrance::HttpPort => false,
+            Entrance::ClientPort => true,
+            Entrance::Member => {
+                let is_hidden = net::is_loopback(&self.config().admin.address);
+                self.admin_port() == 0 || is_hidden && !self.origin.is_local()
+            }
         }
     }
 

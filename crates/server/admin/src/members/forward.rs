@@ -19,7 +19,7 @@ use hyper_util::rt::TokioIo;
 use proto::ServerId;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use server::control::{Entrance, ForwardError};
+use server::control::{Denial, Entrance, ForwardError};
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::timeout;
 
@@ -138,6 +138,13 @@ pub(crate) async fn report<T: DeserializeOwned>(
     };
     let late = |_| Err(failed(format!("no answer within {} s", REPORT_TIMEOUT.as_secs())));
     timeout(REPORT_TIMEOUT, asking).await.unwrap_or_else(late)
+}
+
+/// Whether the member's client port may give the report that [`report`] has failed to get: the
+/// member is of an earlier release, or has closed its admin port to a caller without a login.
+pub(crate) fn needs_client_port(error: &RouteError) -> bool {
+    error.status == StatusCode::NOT_FOUND
+        || error.message().ends_with(&Denial::AdminPortClosed.to_string())
 }
 
 async fn send(access: &Access, member: i64, request: Request) -> Result<Response, RouteError> {

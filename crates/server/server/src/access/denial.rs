@@ -30,6 +30,11 @@ pub enum Denial {
     #[error("this needs an administrator: {ADMINISTRATOR}, or {SUPER_USER}")]
     NotNamed,
     #[error(
+        "this member's admin port is closed to you (admin.enableServer, admin.serverAddress), so \
+         only a login counts: {ADMINISTRATOR}, or {SUPER_USER}"
+    )]
+    AdminPortClosed,
+    #[error(
         "the ACL of / names you, but any client may have set it; {SUPER_USER}. If only \
          administrators can change that ACL, oxkeeper.admin.openRoot=true makes the server trust it"
     )]

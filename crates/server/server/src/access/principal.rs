@@ -69,7 +69,7 @@ impl Origin {
         }
     }
 
-    pub(crate) fn is_local(self) -> bool {
+    pub fn is_local(self) -> bool {
         matches!(self, Origin::ServerAccount | Origin::Local)
     }
 }
