@@ -138,6 +138,22 @@ fn a_restored_watch_on_a_deleted_node_fires_without_a_role() {
 }
 
 #[test]
+fn a_restored_persistent_watch_on_a_hidden_node_fires_once_and_stays() {
+    for replay in ["oxkeeper.watchReplay=false", "oxkeeper.watchReplay=true"] {
+        let Some(site) = Site::start(Setup::Roles, &[replay]) else { return };
+        as_super(&["create -p /vault/a", REVOKE]);
+        let lists = [&[][..], &[], &[], &["/vault/a", "/vault/missing"], &["/vault"]];
+        let lists = lists.map(|paths| Vec::from_iter(paths.iter().map(ToString::to_string)));
+        let mut alice = site.client(Login::Ordinary, Place::Remote);
+        alice.call(OpCode::SetWatches2, &request::set_watches(1, &lists)).unwrap();
+        assert_eq!(alice.events().len(), 2, "{replay}");
+        as_super(&["set /vault/a hidden", "user grant alice --role vault", "set /vault/a shown"]);
+        alice.ping().unwrap();
+        assert_eq!(alice.events().len(), 1, "{replay}");
+    }
+}
+
+#[test]
 fn a_feed_warns_of_a_lost_right_only_within_its_subtree() {
     let Some(site) = Site::start(Setup::Roles, &[]) else { return };
     let [above, beside] = ["/", "/other"].map(|path| {

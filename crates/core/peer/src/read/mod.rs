@@ -196,8 +196,10 @@ fn set_watches(
     Ok(())
 }
 
-/// Fires the one-time watches on nodes that roles hide from the client, so that it reads again and
+/// Fires the watches on nodes that roles hide from the client, so that it reads again and
 /// gets NOAUTH. They fire whether or not the node has changed, which therefore stays secret.
+///
+/// A watch on a missing node does not fire: a read gives no NOAUTH there, and any event would be false.
 fn fire_refused_watches(
     tree: &DataTree,
     watches: &mut Watches,
@@ -205,17 +207,21 @@ fn fire_refused_watches(
     request: &SetWatches<'_>,
     out: &mut Vec<u8>,
 ) {
-    for (paths, kind, event) in [
-        (&request.data, WatcherKind::Data, EventKind::NodeDataChanged),
-        (&request.exist, WatcherKind::Data, EventKind::NodeCreated),
-        (&request.child, WatcherKind::Children, EventKind::NodeChildrenChanged),
+    for (paths, one_time_kind, event) in [
+        (&request.data, Some(WatcherKind::Data), EventKind::NodeDataChanged),
+        (&request.exist, Some(WatcherKind::Data), EventKind::NodeCreated),
+        (&request.child, Some(WatcherKind::Children), EventKind::NodeChildrenChanged),
+        (&request.persistent, None, EventKind::NodeDataChanged),
+        (&request.persistent_recursive, None, EventKind::NodeDataChanged),
     ] {
         for path in paths {
             let Some(acl) = tree.find(path).map(|id| tree.node(id).acl()) else { continue };
             if !client.rules.allows(path, acl, perms::READ, client.ids)
                 && client.rules.acl_allows(acl, perms::READ, client.ids)
             {
-                watches.remove(path, kind, client.conn.watcher());
+                if let Some(kind) = one_time_kind {
+                    watches.remove(path, kind, client.conn.watcher());
+                }
                 Frame::event(out, Zxid(-1), event, path);
             }
         }
