@@ -49,9 +49,9 @@ impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
         let admin = target.admin().await?.or_by_address();
-        let sessions = match list(&admin, output).await {
+        let Listing { sessions, missing } = match list(&admin, output).await {
             Err(failure) => return Err(unsupported(&target, output).await.unwrap_or(failure)),
-            Ok(sessions) => sessions,
+            Ok(listing) => listing,
         };
         let Action::Close { id, yes } = &self.action else {
             let print =
@@ -77,12 +77,15 @@ impl Args {
         } else {
             output.note(&plan);
         }
-        // Only its own server knows a local session.
-        let server = &match (session.server.filter(|_| session.local), admin.servers(server).await)
-        {
-            (Some(member), Ok(_)) => through(server, member),
-            _ => (*server).clone(),
+        let member = match admin.servers(server).await {
+            // Only its own server knows a local session.
+            Ok(_) if session.local => session.server,
+            Ok(servers) if missing.contains(&servers.own) => {
+                servers.others.into_iter().find(|id| !missing.contains(id))
+            }
+            _ => None,
         };
+        let server = &member.map_or_else(|| (*server).clone(), |member| through(server, member));
         let request =
             admin.request(Method::POST, server, "/sessions/close").query(&[("session", id)]);
         let closed: Value = admin_port::json(AdminClient::send(server, request).await?).await?;
@@ -98,11 +101,14 @@ fn line(row: &Session) -> String {
     escape_controls(&(line + if row.local { " local" } else { "" }))
 }
 
-/// By id, each with the server that knows most about it.
-async fn list<'a>(
-    admin: &'a AdminClient,
-    output: Output,
-) -> Result<BTreeMap<String, (&'a Url, Session)>, Failure> {
+struct Listing<'a> {
+    /// By id, each with the server that knows most about it.
+    sessions: BTreeMap<String, (&'a Url, Session)>,
+    /// The members that have not answered, or have no leader.
+    missing: Vec<i64>,
+}
+
+async fn list<'a>(admin: &'a AdminClient, output: Output) -> Result<Listing<'a>, Failure> {
     let ask = async |server: &'a Url| -> Result<(&'a Url, List), Error> {
         let response =
             AdminClient::send(server, admin.request(Method::GET, server, "/sessions")).await?;
@@ -130,12 +136,12 @@ async fn list<'a>(
     missing.retain(|id, _| sessions.values().all(|(_, session)| session.server != Some(*id)));
     let named = errors.iter().map(|(url, error)| (server_name(url), error.cause()));
     let problems = ops::said_once(
-        named.chain(missing.into_iter().map(|(id, why)| (format!("server {id}"), why))),
+        named.chain(missing.iter().map(|(id, why)| (format!("server {id}"), why.clone()))),
     );
     if !problems.is_empty() {
         output.note(&format!("addresses and local sessions may be missing. {problems}"));
     }
-    Ok(sessions)
+    Ok(Listing { sessions, missing: missing.into_keys().collect() })
 }
 
 /// The cause of a failure, if the server does not have this command.

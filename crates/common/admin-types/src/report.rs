@@ -15,6 +15,9 @@ pub struct Report {
     pub server: i64,
     /// The role, as `srvr` names it.
     pub mode: String,
+    /// It has no quorum or takes no clients, so `mode` and `owner` may be outdated.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_out_of_service: bool,
     /// The ensemble, including this server; empty for a standalone server.
     pub members: Vec<Member>,
     /// The time that the rates are averaged over.

@@ -143,6 +143,31 @@ fn a_missing_member_is_named_also_without_a_quorum() {
 }
 
 #[test]
+fn a_member_that_is_cut_off_asks_the_others_and_they_check_the_login() {
+    let Some(site) = Site::start("", "") else { return };
+    site.run("ox member transfer-leader 3");
+    site.wait_until_all_serve();
+    site.run("ip -n zk3 route add blackhole 10.0.0.1/32");
+    eventually(|| site.try_run("on 1 4lw srvr | grep Mode").is_err());
+    site.run("on 2 create /late");
+    let _client = site.host.spawn("exec ip netns exec zk3 ./oxkeeper watch /late");
+    eventually(|| site.run("on 3 session list").contains("server=3"));
+    let session = site.run("on 3 session list 2> /dev/null | grep server=3 | cut -d' ' -f1");
+    let session = session.trim();
+
+    site.shows("ox top --once", &["follower", "it has no quorum", "zk3"]);
+    site.shows("ox changes /late", &["create /late", "zk1:2181 has no quorum"]);
+    site.shows("ox session list", &[session, "server 1: this server has no leader", "server 3:"]);
+    site.shows(&format!("ox session close {session}"), &["Closed"]);
+
+    site.run("printf new | on 2 user password boss --password-stdin");
+    for command in ["top --once", "changes /late", "session list"] {
+        let refused = site.try_run(&format!("ox {command}")).unwrap_err();
+        assert!(refused.contains("Not authorized"), "{command}: {refused}");
+    }
+}
+
+#[test]
 fn a_member_that_hangs_is_named() {
     let Some(site) = Site::start("oxkeeper.tls.dir=certs/@", "--tls-dir certs/client") else {
         return;

@@ -9,7 +9,7 @@ use admin_types::sessions::{List, Session};
 use axum::Extension;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
-use axum::http::StatusCode;
+use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 use futures_util::future::join_all;
 use peer::{Peer, SessionInfo};
@@ -48,37 +48,67 @@ impl SessionQuery {
     }
 }
 
-/// All sessions of the ensemble. Another member is told only what it cannot know itself.
+/// All sessions of the ensemble. Another member is told only what it cannot know itself, unless it asks for all.
+///
+/// A server without a leader has outdated sessions and roles. It passes on only what the others
+/// give to this caller.
 pub(super) async fn list(
     State(admin): State<Arc<Admin>>,
     Extension(access): Extension<Access>,
+    uri: Uri,
 ) -> Response {
     let others = forward::others(&access);
     // A member's request takes no slot: two servers that ask each other would wait for ever.
     let _slot =
         if others.is_empty() { None } else { Some(admin.member_lists.acquire(&access).await) };
-    let ask = |member: &i64| forward::report::<List>(&access, *member, "/sessions", None);
+    let is_serving = access.is_serving();
+    let target = if is_serving { "/sessions" } else { "/sessions?all=true" };
+    let ask = |member: &i64| forward::report::<List>(&access, *member, target, None);
     let answers = join_all(others.iter().map(ask)).await;
     let server = admin.server.clone();
     let memory = access.memory();
-    let is_for_member = access.entrance() == Entrance::Member;
+    let wants_all = access.entrance() != Entrance::Member || uri.query() == Some("all=true");
     let work = move || {
-        let mut sessions = query(&server, Peer::sessions)?;
-        sessions.retain(|session| !is_for_member || session.is_local || session.conn.is_some());
-        let reserved = memory.reserve(sessions.len() * SESSION_BYTES);
+        let mut missing = BTreeMap::new();
+        let mut theirs = Vec::new();
+        for (member, answer) in others.into_iter().zip(answers) {
+            match answer {
+                Ok(list) => theirs.push(list.sessions),
+                Err(error) => drop(missing.insert(member, error.message())),
+            }
+        }
+        let mut sessions = match query(&server, Peer::sessions) {
+            Ok(sessions) => sessions,
+            Err(error) if is_serving || theirs.is_empty() => {
+                return Err(with_missing(error, missing));
+            }
+            Err(error) => {
+                missing.insert(server.id(), error.message());
+                Vec::new()
+            }
+        };
+        sessions.retain(|session| wants_all || session.is_local || session.conn.is_some());
+        let count = theirs.iter().map(Vec::len).fold(sessions.len(), usize::max);
+        let reserved = memory.reserve(count * SESSION_BYTES);
         let _memory = reserved.map_err(|error| {
             RouteError::new(StatusCode::SERVICE_UNAVAILABLE, error).with("code", "limit")
         })?;
-        let mut list = List { sessions: describe(&server, &sessions), ..List::default() };
-        for (member, answer) in others.into_iter().zip(answers) {
-            match answer {
-                Ok(theirs) => list.merge(theirs.sessions),
-                Err(error) => drop(list.missing.insert(member, error.message())),
-            }
+        let mut list = List { sessions: describe(&server, &sessions), missing };
+        for sessions in theirs {
+            list.merge(sessions);
         }
         Ok(json!(list))
     };
     admin.commands.answer(&access, work).await
+}
+
+/// Adds why no other member has answered instead.
+fn with_missing(error: RouteError, missing: BTreeMap<i64, String>) -> RouteError {
+    if missing.is_empty() {
+        return error;
+    }
+    let causes = ops::said_once(missing.into_iter().map(|(id, why)| (format!("server {id}"), why)));
+    RouteError::new(error.status, format!("{}. {causes}", error.message()))
 }
 
 fn describe(server: &ServerHandle, sessions: &[SessionInfo]) -> Vec<Session> {

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use command_line::{Failure, Output, escape_controls, write_stdout};
 use ops::admin_port::{AdminClient, Error, Lines, Method, Response, StatusCode, Url, server_name};
+use ops::said_once;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
@@ -147,19 +148,25 @@ impl<'a> Feed<'a> {
         loop {
             let heard = self.heard;
             let mut errors = Vec::new();
+            let mut without_quorum = None;
             for server in self.client.urls().to_vec() {
-                match self.read(&server, printer).await {
-                    Ok(()) => {
-                        return Ok(Printed {
-                            count: self.count,
-                            has_hidden: self.warning.is_some(),
-                        });
-                    }
-                    Err(Stop::Output(failure)) => return Err(failure),
-                    Err(Stop::Server(error)) => {
-                        self.note_interruption(&error);
-                        errors.push(error);
-                    }
+                let Some(error) = self.attempt(&server, printer).await? else {
+                    return Ok(self.printed());
+                };
+                if matches!(error, Error::Refused { status: StatusCode::SERVICE_UNAVAILABLE, .. }) {
+                    without_quorum.get_or_insert(server);
+                }
+                errors.push(error);
+            }
+            let mut missing = Vec::new();
+            // A feed that has begun first waits as long as an election takes.
+            let has_waited = self.heard.is_none() || backoff == BACKOFF_MAX;
+            if let Some(server) = without_quorum.filter(|_| has_waited) {
+                for member in self.members_behind(&server).await {
+                    let Some(error) = self.attempt(&member, printer).await? else {
+                        return Ok(self.printed());
+                    };
+                    missing.push((server_name(&member), error.cause()));
                 }
             }
             let is_recent = self.heard.is_some_and(|at| at.elapsed() < RESUME_TIMEOUT);
@@ -171,7 +178,11 @@ impl<'a> Feed<'a> {
             if !errors.iter().any(may_succeed) {
                 // A refusal says more than a server that is down.
                 let error = errors.iter().min_by_key(|error| error.is_transient());
-                return Err(Failure::new(error.map(explain).unwrap_or_default()));
+                let mut causes = Vec::from_iter(error.map(explain));
+                if !missing.is_empty() {
+                    causes.push(said_once(missing));
+                }
+                return Err(Failure::new(causes.join(". ")));
             }
             let refusal = errors.iter().find(|error| !error.is_transient());
             if let Some(refusal) = refusal.filter(|_| backoff == BACKOFF_MIN) {
@@ -180,6 +191,37 @@ impl<'a> Feed<'a> {
             backoff = if self.heard == heard { BACKOFF_MAX.min(2 * backoff) } else { BACKOFF_MIN };
             tokio::time::sleep(backoff).await;
         }
+    }
+
+    fn printed(&self) -> Printed {
+        Printed { count: self.count, has_hidden: self.warning.is_some() }
+    }
+
+    /// Prints the feed of `server`. Returns why it has ended early, if it has.
+    async fn attempt(
+        &mut self,
+        server: &Url,
+        printer: &mut impl Printer,
+    ) -> Result<Option<Error>, Failure> {
+        match self.read(server, printer).await {
+            Ok(()) => Ok(None),
+            Err(Stop::Output(failure)) => Err(failure),
+            Err(Stop::Server(error)) => {
+                self.note_interruption(&error);
+                Ok(Some(error))
+            }
+        }
+    }
+
+    /// The members that a server without a quorum can ask. Each checks the caller by its own roles.
+    async fn members_behind(&self, server: &Url) -> Vec<Url> {
+        let mut members = self.client.other_members(server).await;
+        members.retain(|member| !self.client.urls().contains(member));
+        if !members.is_empty() && !self.is_interrupted {
+            let name = server_name(server);
+            self.output.note(&format!("{name} has no quorum; asking the other members"));
+        }
+        members
     }
 
     async fn open(&self, server: &Url) -> Result<Response, Error> {

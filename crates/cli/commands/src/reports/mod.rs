@@ -28,6 +28,7 @@ const HEAD_START: Duration = Duration::from_millis(300);
 /// For finding the HTTP routes of a server.
 const ADMIN_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
+const OUT_OF_SERVICE: &str = "it has no quorum, or takes no clients";
 const PORT_UNKNOWN: &str = "its client port is not in the server list; name it in --servers";
 
 /// The servers that the user has named, and the others that they know of.
@@ -118,6 +119,14 @@ impl Ensemble {
             forwards.finish().await;
         }
         forwards.complete(&mut answers);
+        // Its load and its tree are of the past, and so are the roles by which it has admitted us.
+        if question.query.topic == Topic::Load && self.admin.is_none() {
+            for answer in &mut answers {
+                if answer.report.as_ref().is_ok_and(|report| report.is_out_of_service) {
+                    answer.report = Err(OUT_OF_SERVICE.to_owned());
+                }
+            }
+        }
         answers.sort_by_key(|answer| (answer.id.is_none(), answer.id, answer.report.is_err()));
         // One member may have been named twice. Standalone servers all have the id 0.
         answers.dedup_by(|later, first| later.id == first.id && later.id.is_some_and(|id| id != 0));
@@ -140,6 +149,13 @@ impl Ensemble {
             && let Some(answer) = asking.next().await
         {
             answers.push(answer);
+        }
+        // A server without a quorum has no load, but it knows the members and can ask them.
+        if question.query.topic == Topic::Load
+            && answers.iter().all(|answer| answer.report.is_err())
+        {
+            let again = answers.into_iter().map(|answer| self.or_without_session(answer, question));
+            answers = join_all(again).await;
         }
         while let Ok(Some(answer)) = timeout(HEAD_START, asking.next()).await {
             answers.push(answer);
@@ -264,10 +280,16 @@ impl Ensemble {
             Ok(source) => source.ask(address, question).await,
             Err(failure) => Answer { id: None, address, report: Err(failure.message) },
         };
-        // A server without a quorum gives no session and has no load. That is when its events are
-        // needed most, and its HTTP routes still have them.
+        match question.query.topic {
+            Topic::Load => answer,
+            // These are needed most when a server has no quorum.
+            Topic::Slow | Topic::Events => self.or_without_session(answer, question).await,
+        }
+    }
+
+    /// Asks a server that gives no session by its HTTP routes.
+    async fn or_without_session(&self, answer: Answer, question: &Question) -> Answer {
         if answer.report.is_err()
-            && question.query.topic != Topic::Load
             && self.is_disconnected(&answer.address)
             && let Some((admin, url)) = self.routes_of(&answer.address).await
         {

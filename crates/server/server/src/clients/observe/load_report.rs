@@ -83,6 +83,7 @@ pub(crate) fn load_report(shared: &Shared, clients: &Clients, query: &Query) -> 
     let mut report = Report {
         server,
         mode: shared.status.mode().name().to_owned(),
+        is_out_of_service: !shared.status.is_serving() || shared.status.is_read_only(),
         members: members(shared, clients, server),
         ..Report::default()
     };
