@@ -243,4 +243,12 @@ fn two_addresses_must_be_of_one_ensemble() {
         // The comparison waits only briefly for each server.
         eventually(|| site.try_run(&script).is_err_and(|why| why.contains("different ensembles")));
     }
+    site.run("ox member transfer-leader 3");
+    site.wait_until_all_serve();
+    let check = "two-ensembles";
+    site.run(&format!("on 1 doctor zk1:2181,zk2:2181,zk3:2181 --seconds 60 --only {check}"));
+    for list in ["localhost:2181,zk1:2181", "--servers localhost,zk1"] {
+        let report = site.try_run(&format!("./oxkeeper doctor {list} --seconds 60")).unwrap_err();
+        assert!(report.contains(check), "{report}");
+    }
 }

@@ -237,6 +237,23 @@ pub(super) fn two_leaders(evidence: &Evidence) -> Vec<Problem> {
     )]
 }
 
+/// Named voters that tell different ensembles. Two leaders have their own finding.
+pub(super) fn two_ensembles(evidence: &Evidence) -> Vec<Problem> {
+    let mut told =
+        evidence.servers.iter().filter_map(|server| Some((server, server.ports.as_ref()?)));
+    let Some((first, own)) = told.next().filter(|_| two_leaders(evidence).is_empty()) else {
+        return Vec::new();
+    };
+    let found = |server: &Server| {
+        let what = format!("it and {} are of different ensembles", first.address());
+        let next = evidence.installation.query(server, "conf");
+        Problem::new(Severity::Broken, server.address(), what, next)
+            .fix("Name the servers of one ensemble, here and in the clients' connect strings.")
+    };
+    let foreign = told.filter(|(_, ports)| ports.is_of_same_ensemble(own) == Some(false));
+    foreign.map(|(server, _)| found(server)).collect()
+}
+
 pub(super) fn not_synced(evidence: &Evidence) -> Vec<Problem> {
     let Some((servers, voters)) = members(evidence) else { return Vec::new() };
     let leaders = leaders(&servers);

@@ -209,6 +209,11 @@ pub static CHECKS: &[Check] = &[
         ensemble::two_leaders,
         "Clients write to two different trees (split brain).",
     ),
+    check(
+        "two-ensembles",
+        ensemble::two_ensembles,
+        "A client with this list sees different data at each connection.",
+    ),
     check("cut-off", ensemble::cut_off, "One more failure may stop the service."),
     check(
         "member-alone",

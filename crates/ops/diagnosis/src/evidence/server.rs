@@ -53,6 +53,8 @@ pub struct Server {
     pub wait_reason: Option<String>,
     /// The process that listens on this local port, if that is no ZooKeeper server.
     pub other_program: Option<String>,
+    /// Its ports and its ensemble, if it is a named Oxkeeper server that leads or follows.
+    pub ports: Option<net::Ports>,
 }
 
 impl Server {
@@ -102,6 +104,17 @@ impl Server {
                 break;
             }
             is_complete = server.query_all(words, plain);
+        }
+        let is_oxkeeper =
+            server.responses.get("srvr").is_some_and(|srvr| srvr.contains("oxkeeper"));
+        let is_voting = matches!(server.mode(), Some("leader" | "follower"));
+        if is_named && is_oxkeeper && is_voting && asked.elapsed() < timeout {
+            let word = format!("srvr{}", String::from_utf8_lossy(net::Ports::ARGUMENT));
+            let answer = match server.tls {
+                Some(_) => client_tls.query(host, port, &word, timeout).ok(),
+                None => plain(&word).ok(),
+            };
+            server.ports = answer.as_deref().and_then(net::Ports::parse);
         }
         if !server.is_zookeeper() && server.is_local() {
             let is_server = |owner: &String| owner_pid(owner).is_none_or(system::is_server);
@@ -156,6 +169,7 @@ impl Server {
             clock_ahead_ms: None,
             wait_reason: None,
             other_program: None,
+            ports: None,
             is_cut_short: false,
         }
     }

@@ -27,6 +27,7 @@ fn every_check_is_staged() {
         include_str!("tls_ports.rs"),
         include_str!("security.rs"),
         include_str!("settings.rs"),
+        include_str!("../../../../oxkeeper/tests/hosts/workstation.rs"),
         include_str!("../../../../oxkeeper/tests/scripts/guide.rs"),
         include_str!("../../../../oxkeeper/tests/scripts/advice.rs"),
     ]
