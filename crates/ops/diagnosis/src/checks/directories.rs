@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use storage::NamedFile;
 use storage::vfs::OsVfs;
+use storage::{Keep, NamedFile, SET_ASIDE_FOLDERS};
 
 use crate::evidence::{DataFiles, Evidence, PidFile};
 use crate::finding::{Problem, Severity};
@@ -76,7 +76,7 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
             };
             let start = || evidence.installation.control("start", evidence.config_of(data)?);
             found.push(match &*name {
-                "set-aside" if file.is_dir => found_with(
+                name if file.is_dir && SET_ASIDE_FOLDERS.contains(&name) => found_with(
                     if data.has_history() { Severity::Hint } else { Severity::Risk },
                     &format!("a replaced history of {} MiB was set aside here", mib()),
                 )
@@ -84,6 +84,11 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
                     "It may be the only copy of some nodes. Delete it only when this member \
                       follows its leader and the ensemble has all the data that you expect.",
                 ),
+                name if file.is_dir && name == Keep::UntilPurged.folder() => found_with(
+                    Severity::Hint,
+                    &format!("{} MiB that a leader's snapshot has replaced are kept here", mib()),
+                )
+                .fix("Purges remove them. They are needed only if that snapshot was wrong."),
                 _ if evidence.is_in_use(data) => continue,
                 "incoming" if file.is_dir => found_with(
                     Severity::Risk,

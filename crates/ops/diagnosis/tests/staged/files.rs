@@ -99,6 +99,14 @@ fn damaged_histories() {
             site.write("data/version-2/pending-set-aside", "");
             history(site, |_| {})
         }),
+        ("history-left", "set-aside.old", |site| {
+            site.write("data/version-2/set-aside.old/log.1", "");
+            history(site, |_| {})
+        }),
+        ("history-left", "set-aside.replaced", |site| {
+            site.write("data/version-2/set-aside.replaced/log.1", "");
+            history(site, |_| {})
+        }),
         ("history-left", "mv -n", |site| {
             site.write("data/version-2/snapshot.9.tmp", "");
             history(site, |_| {})
