@@ -139,9 +139,11 @@ impl Target {
         self
     }
 
-    /// This target by its servers: a named admin port counts only if it shows to be theirs.
+    /// This target by its servers, which must be of one ensemble. A named admin port counts only if
+    /// it shows to be theirs.
     pub async fn by_servers(mut self) -> Result<Self, Failure> {
         self.refuse_two_ensembles(BRIEF_COMPARISON).await?;
+        self.refuse_mixed_servers().await?;
         if self.servers.is_some() {
             self.later_admin = self.admin.take().or(self.later_admin);
         }

@@ -9,7 +9,8 @@ use ops::{Failure, FailureKind};
 use tokio::time::timeout;
 
 use super::{Address, BRIEF_COMPARISON, Source, Target, parse_servers};
-use crate::client_port::ASK_TIMEOUT;
+use crate::client_port::{ASK_TIMEOUT, ClientPort};
+use crate::output::Output;
 
 /// An admin port, and whether it is of the servers' ensemble; `None` if that cannot be told.
 struct Compared {
@@ -40,12 +41,17 @@ impl Target {
         )))
     }
 
-    /// Refuses a list of servers that names two ensembles. It is for the commands that report on an
-    /// ensemble or administer it through sessions; the others take any server, as Java's client does.
-    ///
+    /// As [`Target::client_port`], but refuses a list of servers that names two ensembles. It is for
+    /// the commands that report on an ensemble or administer it; the others take any server, as
+    /// Java's client does.
+    pub async fn ensemble_port(&self, output: Output) -> Result<ClientPort, Failure> {
+        self.refuse_mixed_servers().await?;
+        self.client_port(output).await
+    }
+
     /// Only leaders and followers are compared. A member that has foreign data, or runs standalone by
     /// mistake, is left for the reports to show.
-    pub async fn refuse_mixed_servers(&self) -> Result<(), Failure> {
+    pub(super) async fn refuse_mixed_servers(&self) -> Result<(), Failure> {
         let Some(named) = &self.servers else { return Ok(()) };
         let servers = parse_servers(&named.text)?;
         if servers.len() < 2 || self.reads_tls_pipe() {

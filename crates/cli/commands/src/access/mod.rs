@@ -27,8 +27,7 @@ async fn with_client<T>(
     output: Output,
     work: impl AsyncFnOnce(&Client) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
-    target.refuse_mixed_servers().await?;
-    let port = target.client_port(output).await?.without_chroot();
+    let port = target.ensemble_port(output).await?.without_chroot();
     port.open_for_administration(output)?.run_once(work).await
 }
 

@@ -63,9 +63,8 @@ impl Args {
             }
             Action::List => None,
         };
-        target.refuse_mixed_servers().await?;
         let connection =
-            target.client_port(output).await?.without_chroot().open_for_administration(output)?;
+            target.ensemble_port(output).await?.without_chroot().open_for_administration(output)?;
         let done = self.execute(&connection, tenant, output).await;
         connection.close().await;
         done.map(|()| 0)

@@ -60,8 +60,7 @@ struct Contact {
 impl Ensemble {
     pub async fn new(target: &Target, output: Output) -> Result<Self, Failure> {
         if !target.prefers_admin() {
-            target.refuse_mixed_servers().await?;
-            return Ensemble::at(target, target.client_port(output).await?, output);
+            return Ensemble::at(target, target.ensemble_port(output).await?, output);
         }
         // The other members are asked at their client ports, if those can be reached.
         let port = target.clone().by_admin_port().await?.client_port(output).await;

@@ -28,7 +28,6 @@ impl Args {
         } else {
             target.by_servers().await?
         };
-        target.refuse_mixed_servers().await?;
         let name = target.name();
         let list = list_of(&target, output).await?;
         let has_quorum = has_quorum(&list);
