@@ -28,7 +28,8 @@ async fn with_client<T>(
     work: impl AsyncFnOnce(&Client) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
     let port = target.ensemble_port(output).await?.without_chroot();
-    port.open_for_administration(output)?.run_once(work).await
+    let result = port.open_for_administration(output)?.run_once(work).await;
+    port.explain_refusal(result).await
 }
 
 async fn read(target: &Target, output: Output) -> Result<Stored, Failure> {

@@ -67,7 +67,7 @@ impl Args {
             target.ensemble_port(output).await?.without_chroot().open_for_administration(output)?;
         let done = self.execute(&connection, tenant, output).await;
         connection.close().await;
-        done.map(|()| 0)
+        connection.port.explain_refusal(done).await.map(|()| 0)
     }
 
     async fn execute(

@@ -15,7 +15,7 @@ use command_line::{
 use futures_util::future::join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use ops::admin_port::{AdminClient, Url, server_name};
-use ops::reports::load::Answer;
+use ops::reports::load::{Answer, LoadError};
 use ops::reports::source::{Question, Source};
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
@@ -275,10 +275,16 @@ impl Ensemble {
 
     async fn ask_one(&self, contact: Contact, question: &Question) -> Answer {
         let Contact { address, source } = contact;
-        let answer = match source {
+        let mut answer = match source {
             Ok(source) => source.ask(address, question).await,
             Err(failure) => Answer { id: None, address, report: Err(failure.message) },
         };
+        if let Err(why) = &mut answer.report
+            && *why == LoadError::NotAdministrator.to_string()
+            && let Some(cause) = self.port.at(&answer.address).refusal_by_older_release().await
+        {
+            *why = cause;
+        }
         match question.query.topic {
             Topic::Load => answer,
             // These are needed most when a server has no quorum.
