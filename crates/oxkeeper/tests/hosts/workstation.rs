@@ -131,6 +131,21 @@ fn with_tls_and_without_an_admin_port() {
 }
 
 #[test]
+fn a_plain_caller_is_told_that_its_login_needs_tls() {
+    let settings = "oxkeeper.tls.dir=certs/zk1 oxkeeper.tls.mode=allow admin.forceHttps=true";
+    let Some(host) = Host::new() else { return };
+    host.run(NETWORK);
+    host.run("./oxkeeper tls init --hosts zk1 certs");
+    let config = format!("dataDir=data clientPort=2181 secureClientPort=2281 {settings}");
+    host.write("zoo1.cfg", &config.replace(' ', "\n"));
+    let site = Site { servers: Vec::new(), host, tls: "" };
+    let _server = site.launch(1);
+    eventually(|| site.try_run("on 1 ls /").is_ok());
+    let refused = site.try_run("ox session list").unwrap_err();
+    assert!(refused.contains("forceHttps") && refused.contains("port 2281"), "{refused}");
+}
+
+#[test]
 fn a_missing_member_is_named_also_without_a_quorum() {
     let Some(mut site) = Site::start("", "") else { return };
     site.servers.pop();

@@ -58,6 +58,8 @@ enum AdminNotFound {
 struct NoRoutes {
     /// `None` if the client port has no routes.
     client_port: Option<Failure>,
+    /// What to do, if the client port was not tried because the server wants logins encrypted.
+    tls_advice: Option<String>,
     admin_port: AdminNotFound,
 }
 
@@ -136,13 +138,18 @@ impl Target {
     ) -> Result<(Url, Ports), NoRoutes> {
         let asked = self.port_to_ask(port, server).await;
         let ports = async { asked.ask_ports(server).await?.ok_or(AdminNotFound::NotTold) };
-        let ports = ports.await.map_err(|admin_port| NoRoutes { client_port: None, admin_port })?;
+        let ports = ports.await.map_err(|admin_port| NoRoutes {
+            client_port: None,
+            tls_advice: None,
+            admin_port,
+        })?;
         let lacks_tls = port.tls.is_some() && asked.tls.is_none();
         // A password that the user or the server wants encrypted does not go to a plain port.
-        let is_exposed =
-            lacks_tls || asked.tls.is_none() && ports.https.is_some() && ports.http.is_none();
+        let needs_tls = asked.tls.is_none() && ports.https.is_some() && ports.http.is_none();
+        let has_routes = wanted != Wanted::AdminPort && ports.has_routes;
+        let tls_advice = (has_routes && needs_tls).then(|| tls_advice(&ports));
         let mut client_port = None;
-        if wanted != Wanted::AdminPort && ports.has_routes && !is_exposed {
+        if has_routes && !lacks_tls && !needs_tls {
             match on_client_port(server, options).await {
                 Ok(url) => return Ok((url, ports)),
                 Err(failure) => client_port = Some(failure),
@@ -150,7 +157,7 @@ impl Target {
         }
         match self.admin_port_of(port, server, &ports, lacks_tls).await {
             Ok(url) => Ok((url, ports)),
-            Err(admin_port) => Err(NoRoutes { client_port, admin_port }),
+            Err(admin_port) => Err(NoRoutes { client_port, tls_advice, admin_port }),
         }
     }
 
@@ -194,6 +201,14 @@ impl Target {
     }
 }
 
+fn tls_advice(ports: &Ports) -> String {
+    let step = match &ports.secure_client {
+        Some(secure) => format!("name its port {} in --servers", secure.number),
+        None => "use a client port with TLS (secureClientPort)".to_owned(),
+    };
+    format!("admin.forceHttps is set, so a login needs TLS; {step}, and pass --tls-dir or --cacert")
+}
+
 fn client_port_url(server: &Server, options: &Options) -> Result<Url, Error> {
     let scheme = if options.client_port_tls.is_some() { "https" } else { "http" };
     parse_url(&format!("{scheme}://{server}{CLIENT_PORT_PREFIX}"))
@@ -215,17 +230,20 @@ async fn on_client_port(server: &Server, options: &Options) -> Result<Url, Failu
 }
 
 fn explain(problems: &[(&Server, NoRoutes)]) -> Failure {
-    let text = said_once(problems.iter().map(|(server, NoRoutes { client_port, admin_port })| {
-        let text = match client_port {
-            Some(failure) => {
-                format!("{}. The admin port cannot be used instead: {admin_port}", failure.message)
-            }
+    let text = said_once(problems.iter().map(|(server, problem)| {
+        let NoRoutes { client_port, tls_advice, admin_port } = problem;
+        let refusal = client_port.as_ref().map(|failure| &failure.message);
+        let text = match refusal.or(tls_advice.as_ref()) {
+            Some(cause) => format!("{cause}. The admin port cannot be used instead: {admin_port}"),
             None => admin_port.to_string(),
         };
         (server.to_string(), text.trim_end_matches('.').to_owned())
     }));
     match problems.iter().find_map(|(_, problem)| problem.client_port.clone()) {
         Some(refusal) => Failure { message: text, ..refusal },
+        None if problems.iter().any(|(_, problem)| problem.tls_advice.is_some()) => {
+            Failure::new(text).with_kind(FailureKind::Unreachable)
+        }
         None if problems.iter().all(|(_, problem)| problem.is_down()) => Failure::new(format!(
             "{text}. Check --servers or OXKEEPER_SERVERS, and that a server runs"
         ))
