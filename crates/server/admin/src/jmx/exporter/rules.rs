@@ -176,7 +176,14 @@ impl Rules {
                 .skipped
                 .extend(other_keys(rule, &RULE_KEYS).map(|why| format!("rule {number}: {why}")));
             match Rule::parse(number, rule) {
-                Ok(rule) => rules.list.push(rule),
+                Ok(rule) => {
+                    if rule.name.is_none() && !rule.labels.is_empty() {
+                        rules
+                            .skipped
+                            .push(format!("rule {number}: labels has no effect without name"));
+                    }
+                    rules.list.push(rule);
+                }
                 Err(why) => rules.skipped.push(format!("rule {number} is left out: {why}")),
             }
         }
@@ -348,8 +355,13 @@ mod tests {
         let text = "<<: {metricCustomizers: []}\nrules:\n- {pattern: (a), name: $2}\n\
                     - {pattern: a, type: HISTOGRAM}\n- {pattern: a, unit: s, labels: {<<: {b: c}}}";
         let rules = Rules::parse(text).unwrap();
-        let named =
-            ["metricCustomizers has no", "rule 1 is left", "rule 2 is left", "rule 3: unit"];
+        let named = [
+            "metricCustomizers has no",
+            "rule 1 is left",
+            "rule 2 is left",
+            "rule 3: unit",
+            "rule 3: labels",
+        ];
         assert_eq!(rules.skipped.len(), named.len());
         assert!(rules.skipped.iter().zip(named).all(|(why, start)| why.starts_with(start)));
         assert_eq!(rules.list[0].number, 3);
