@@ -58,6 +58,44 @@ enum Value {
     Encoded(String),
 }
 
+/// How a tool prints a backslash that is part of a value.
+#[derive(Clone, Copy)]
+enum Backslash {
+    Escaped,
+    /// openssl's form with slashes, whose only escapes are `\xC3`, `\/` and `\+`.
+    Bare,
+    /// openssl's other forms. With `-nameopt utf8` it escapes nothing.
+    EscapedOrBare,
+}
+
+impl Backslash {
+    fn read(self, value: &str) -> Option<String> {
+        match self {
+            Backslash::Escaped => unescape(value),
+            Backslash::Bare => unescape(&escape_bare(value)),
+            Backslash::EscapedOrBare => {
+                unescape(value).or_else(|| unescape(&value.replace('\\', r"\\")))
+            }
+        }
+    }
+}
+
+/// Doubles each backslash that begins no escape of [`Backslash::Bare`].
+fn escape_bare(value: &str) -> String {
+    let mut escaped = String::new();
+    for (at, c) in value.char_indices() {
+        let begins_escape = matches!(
+            value.as_bytes()[at + 1..],
+            [b'/' | b'+', ..] | [b'x', b'0'..=b'9' | b'A'..=b'F', b'0'..=b'9' | b'A'..=b'F', ..]
+        );
+        if c == '\\' && !begins_escape {
+            escaped.push(c);
+        }
+        escaped.push(c);
+    }
+    escaped
+}
+
 /// The identities of the certificates with this subject. An identity has rare attributes, such as a
 /// postal code, with their string type, which the tools do not print. There is then one for each of
 /// the two types in use.
@@ -105,7 +143,13 @@ impl<'a> Subject<'a> {
         if !is_forward && of_openssl.is_none() && unescaped(text, ',').len() >= parts.len() {
             return None;
         }
-        let name = |part| split(part, '+').into_iter().map(Attribute::parse).collect();
+        let backslash = match of_openssl {
+            _ if text.starts_with('/') => Backslash::Bare,
+            Some(_) => Backslash::EscapedOrBare,
+            None => Backslash::Escaped,
+        };
+        let attribute = |text| Attribute::parse(text, backslash);
+        let name = |part| split(part, '+').into_iter().map(attribute).collect();
         let mut names: Vec<Vec<_>> = parts.into_iter().map(name).collect::<Option<_>>()?;
         if is_forward {
             names.reverse();
@@ -125,13 +169,13 @@ impl<'a> Subject<'a> {
 }
 
 impl<'a> Attribute<'a> {
-    fn parse(text: &'a str) -> Option<Self> {
+    fn parse(text: &'a str, backslash: Backslash) -> Option<Self> {
         let (name, value) = text.split_once('=')?;
         let value = match value.trim().strip_prefix('#') {
             Some(hex) if hex.len() >= 4 && hex.bytes().all(|byte| byte.is_ascii_hexdigit()) => {
                 Value::Encoded(hex.to_ascii_lowercase())
             }
-            _ => Value::Text(unescape(value.trim_start())?),
+            _ => Value::Text(backslash.read(value.trim_start())?),
         };
         Some(Attribute { key: key(name.trim())?, value })
     }
@@ -262,6 +306,18 @@ mod tests {
             assert_eq!(identities(text).unwrap(), [identity], "{text}");
             assert_eq!(doubt(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn a_backslash_is_read_as_each_form_of_openssl_prints_it() {
+        for user in ["svc", "admin", "xavier"] {
+            for start in [r"O = a, CN = DOM\\", r"O=a, CN=DOM\\", r"O=a, CN=DOM\", r"/O=a/CN=DOM\"]
+            {
+                let text = format!("subject={start}{user}");
+                assert_eq!(identities(&text).unwrap(), [format!(r"CN=DOM\\{user},O=a")], "{text}");
+            }
+        }
+        assert_eq!(identities(r"/CN=DOM\41\/\xC3\xA4").unwrap(), [r"CN=DOM\\41/ä"]);
     }
 
     #[test]
