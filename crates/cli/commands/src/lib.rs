@@ -22,6 +22,7 @@ pub mod local_ensemble;
 mod lock;
 mod member;
 mod nodes;
+mod older_history;
 mod process;
 mod register;
 mod reports;

@@ -107,16 +107,21 @@ impl Admin {
     }
 
     pub fn status(&self, query: &[(&str, String)]) -> Result<Status> {
+        wait_for(self.ask_status(query))
+    }
+
+    /// As [`Admin::status`], for asking several servers at once.
+    pub async fn ask_status(&self, query: &[(&str, String)]) -> Result<Status> {
         let mut request = self.request("/backup/status", query);
         // Some parameters make the server read its logs.
         if query.is_empty() {
             request = request.timeout(STALL_TIMEOUT);
         }
-        match self.send(request) {
+        match AdminClient::send(&self.url, request).await {
             Err(AdminError::Refused { status: StatusCode::NOT_FOUND, .. }) => {
                 Err(Error::Unsupported(self.name()))
             }
-            response => Ok(wait_for(admin_port::json(response?))?),
+            response => Ok(admin_port::json(response?).await?),
         }
     }
 

@@ -1,16 +1,12 @@
 //! Chooses the member whose history reaches back furthest. One with a new disk has only what
 //! happened since.
 
-use std::thread::{self, sleep};
-use std::time::Duration;
-
-use backup::{Admin, Result, ServerHistory, Status};
+use backup::{Admin, ServerHistory, Status};
 use command_line::Output;
-use ops::said_once;
+use futures_util::future::join_all;
+use ops::runtime::wait_for;
 
-/// How often a member that lags behind the first one is asked again, and after which pause.
-const CATCH_UP_ATTEMPTS: usize = 10;
-const CATCH_UP_PAUSE: Duration = Duration::from_millis(100);
+use crate::older_history::{caught_up, note_missing};
 
 /// `status` is the answer of `first` to `query`, after it has caught up with its leader.
 pub(super) fn choose(
@@ -20,11 +16,7 @@ pub(super) fn choose(
     output: Output,
 ) -> ServerHistory {
     let others = if status.has_whole_history() { Vec::new() } else { first.other_members() };
-    let answers: Vec<Result<Status>> = thread::scope(|scope| {
-        let ask = |admin| scope.spawn(move || caught_up(admin, status, query));
-        let asking = Vec::from_iter(others.iter().map(ask));
-        asking.into_iter().map(|thread| thread.join().expect("a request does not panic")).collect()
-    });
+    let answers = wait_for(join_all(others.iter().map(|admin| status_of(admin, status, query))));
     let (mut chosen, mut longest) = (first, status);
     let mut missing = Vec::new();
     for (admin, answer) in others.iter().zip(&answers) {
@@ -33,11 +25,11 @@ pub(super) fn choose(
                 (chosen, longest) = (admin, theirs);
             }
             Ok(_) => {}
-            Err(error) => missing.push((admin.name(), cause(error))),
+            Err(cause) => missing.push((admin.name(), cause.clone())),
         }
     }
-    if !missing.is_empty() && !longest.has_whole_history() {
-        output.note(&format!("another member may have older history. {}", said_once(missing)));
+    if !longest.has_whole_history() {
+        note_missing(missing, output);
     }
     ServerHistory::new(chosen.clone(), longest)
 }
@@ -50,13 +42,14 @@ fn cause(error: &backup::Error) -> String {
     }
 }
 
-fn caught_up(admin: &Admin, first: &Status, query: &[(&str, String)]) -> Result<Status> {
-    for _ in 0..CATCH_UP_ATTEMPTS {
-        let status = admin.status(query)?;
-        if status.can_stand_for(first) {
-            return Ok(status);
-        }
-        sleep(CATCH_UP_PAUSE);
-    }
-    Err(backup::Error::Refused("its data is behind, or differs".to_owned()))
+async fn status_of(
+    admin: &Admin,
+    first: &Status,
+    query: &[(&str, String)],
+) -> Result<Status, String> {
+    caught_up(async || {
+        let status = admin.ask_status(query).await.map_err(|error| cause(&error))?;
+        Ok(status.can_stand_for(first).then_some(status))
+    })
+    .await
 }

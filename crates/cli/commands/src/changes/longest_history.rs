@@ -1,16 +1,11 @@
 //! Finds the member whose change feed reaches back furthest.
 
-use std::time::Duration;
-
 use client::Zxid;
 use command_line::Output;
 use futures_util::future::join_all;
 use ops::admin_port::{AdminClient, Error, Method, Url, server_name};
-use ops::said_once;
 
-/// How often a member that lags behind the named one is asked again, and after which pause.
-const CATCH_UP_ATTEMPTS: usize = 10;
-const CATCH_UP_PAUSE: Duration = Duration::from_millis(100);
+use crate::older_history::{caught_up, note_missing};
 
 /// A member has the changes after `start`, up to `applied`.
 struct Span {
@@ -44,22 +39,19 @@ pub(super) async fn longer_than(
             Err(cause) => missing.push((server_name(&member), cause)),
         }
     }
-    if !missing.is_empty() && !is_beginning(&oldest.to_string()) {
-        output.note(&format!("another member may have older history. {}", said_once(missing)));
+    if !is_beginning(&oldest.to_string()) {
+        note_missing(missing, output);
     }
     chosen
 }
 
 /// Where the history of `member` begins. If that is before `own`, it has caught up with it too.
 async fn start_of(client: &AdminClient, member: &Url, own: &Span) -> Result<Zxid, String> {
-    for _ in 0..CATCH_UP_ATTEMPTS {
+    caught_up(async || {
         let span = span_of(client, member).await.map_err(|error| error.cause())?;
-        if span.start >= own.start || span.applied >= own.applied {
-            return Ok(span.start);
-        }
-        tokio::time::sleep(CATCH_UP_PAUSE).await;
-    }
-    Err("its data is behind".to_owned())
+        Ok((span.start >= own.start || span.applied >= own.applied).then_some(span.start))
+    })
+    .await
 }
 
 async fn span_of(client: &AdminClient, member: &Url) -> Result<Span, Error> {
