@@ -127,7 +127,9 @@ impl History {
 
     /// The records so far may no longer be those of the log.
     pub fn forget_logged(&self) {
-        lock(&self.state).tail.clear();
+        let tail = std::mem::take(&mut lock(&self.state).tail);
+        // Freed without the lock, for which readers wait.
+        drop(tail);
     }
 
     fn max_bytes(&self) -> usize {

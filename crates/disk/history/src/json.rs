@@ -40,7 +40,7 @@ pub fn type_of(change: &Change) -> &'static str {
 
 /// Writes one object, without a line end.
 pub fn write(out: &mut impl Write, change: &Change, extras: Extras) -> io::Result<()> {
-    let shared = shared_fields(change).filter(|_| extras.initial_at.is_none());
+    let shared = if extras.initial_at.is_none() { shared_fields(change) } else { None };
     match (shared, extras.initial_at) {
         (Some((fields, _)), _) => out.write_all(fields)?,
         (None, Some(start)) => put_fields(out, "initial", change, start)?,
