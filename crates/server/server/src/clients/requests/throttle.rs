@@ -22,7 +22,7 @@ impl RequestHandler<'_> {
     ) -> Option<Taken> {
         let throttle = &self.shared.config.request_throttle;
         let Some(max) = throttle.max_requests else {
-            // The throttle is off: record a wait of zero, published at the end of the round.
+            // The throttle is off: the request counts with a wait of zero.
             self.local_stats.totals.unthrottled += 1;
             return None;
         };
