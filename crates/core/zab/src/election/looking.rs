@@ -295,6 +295,13 @@ impl Looking {
         self.excluded.iter().copied().filter(voted_for).collect()
     }
 
+    /// Whether `server` votes for itself with a later history than the present proposal has.
+    pub(super) fn is_ahead(&self, server: ServerId) -> bool {
+        self.received.get(&server).is_some_and(|ballot| {
+            ballot.vote.leader == server && ballot.vote.history_end > self.proposal.history_end
+        })
+    }
+
     /// Records this server's own ballot.
     fn record_own(&mut self) {
         if self.may_vote {

@@ -145,6 +145,7 @@ impl Election {
             }
             Input::Timeout => self.timeout(now_ms),
         }
+        self.readmit_indispensable(now_ms);
     }
 
     /// The next output.
@@ -289,6 +290,11 @@ impl Election {
             return;
         }
         self.last_choices = servers;
+        self.apply_exclusions(now_ms);
+    }
+
+    /// Ranks the candidates anew. That takes a new round only if it can reorder the votes.
+    fn apply_exclusions(&mut self, now_ms: i64) {
         let excluded = self.excluded(now_ms);
         if let Phase::Looking(looking, _) = &mut self.phase
             && !looking.try_exclude(excluded)
@@ -310,6 +316,23 @@ impl Election {
         }
     }
 
+    /// Readmits the last choices that have a later history, if no quorum can be reached without them.
+    /// They vote for no earlier history, so waiting for more votes would only keep the clients waiting.
+    fn readmit_indispensable(&mut self, now_ms: i64) {
+        let Phase::Looking(looking, _) = &self.phase else { return };
+        let mut ahead = looking.disputed(&self.quorums);
+        ahead.retain(|server| {
+            self.last_choices.contains(server)
+                && !self.needed.contains(server)
+                && looking.is_ahead(*server)
+        });
+        let may_agree = |voter| !ahead.contains(&voter) && !self.down.contains(&voter);
+        if !ahead.is_empty() && !self.quorums.is_quorum(may_agree) {
+            self.needed.extend(ahead);
+            self.restart(now_ms);
+        }
+    }
+
     fn exclusions_changed(&mut self, now_ms: i64) -> bool {
         let now = self.excluded(now_ms);
         matches!(&self.phase, Phase::Looking(looking, _) if *looking.excluded() != now)
@@ -323,16 +346,18 @@ impl Election {
         self.process(now_ms, from, notification);
     }
 
-    /// Notes who is isolated. A change can reorder the votes, so it begins a new round.
+    /// Notes who is isolated.
     fn update_connectivity(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
         self.connectivity.heard(from);
-        let mut has_changed = self.connectivity.set_isolated(from, is_isolated);
-        if self.connectivity.reaches_quorum(self.me, &self.quorums) {
-            has_changed |= self.connectivity.set_isolated(self.me, false);
-        }
-        if has_changed {
+        let has_changed = self.connectivity.set_isolated(from, is_isolated);
+        if self.connectivity.reaches_quorum(self.me, &self.quorums)
+            && self.connectivity.set_isolated(self.me, false)
+        {
+            // The votes of the new round tell the others.
             self.restart(now_ms);
+        } else if has_changed {
+            self.apply_exclusions(now_ms);
         }
     }
 

@@ -274,3 +274,19 @@ fn zk1807_only_voters_are_told_without_asking() {
         assert!(told.into_iter().all(|to| to <= 3), "{sent:?}");
     }
 }
+
+#[test]
+fn a_last_choice_is_elected_at_once_only_if_no_other_candidate_can_win() {
+    for (zxid, is_elected) in [(Zxid(9), true), (Zxid(5), false)] {
+        let mut election = server_1();
+        election.handle(1, Input::LinkUp(ServerId(2)));
+        election.handle(1, Input::LastChoices([ServerId(3)].into()));
+        let own_vote = |round| Notification { zxid, ..vote(ServerState::Looking, 3, round) };
+        assert_eq!(decided(&tell(&mut election, 3, own_vote(1))), None);
+        assert_eq!(election.round(), 1, "server 2 may still vote");
+        election.handle(1, Input::LinkDown(ServerId(2)));
+        let round = election.round();
+        let got = decided(&tell(&mut election, 3, own_vote(round)));
+        assert_eq!(got, is_elected.then_some((ServerState::Following, 3, 2)));
+    }
+}
