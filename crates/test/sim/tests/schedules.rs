@@ -146,6 +146,7 @@ schedules! {
     gray_deserted_leader
     gray_detection_off
     gray_frozen_follower
+    gray_healed_links
     gray_hung_leader
     gray_java_leader_returns
     gray_last_choice_votes

@@ -9,7 +9,7 @@ use super::progress::Wait;
 use super::transfer::TransferStep;
 use super::{Ended, Input, Kind, Output};
 use crate::disk::{DiskCommand, Durable};
-use crate::heartbeat::{FailureDetector, HeartbeatTimer};
+use crate::heartbeat::{FailureDetector, HeartbeatTimer, LINK_TEST_BEATS};
 use crate::history::{Fingerprint, Position};
 use crate::integrity::EnsembleId;
 use crate::unacked::Unacked;
@@ -127,6 +127,8 @@ struct Heartbeats {
     leader: FailureDetector,
     /// For how long the leader has been saying that it does not hear this server.
     unheard_ms: Option<i64>,
+    /// See [`Learner::test_link`].
+    has_tested_link: bool,
 }
 
 impl Learner {
@@ -355,7 +357,9 @@ impl Learner {
 
     fn heartbeat(&mut self, now_ms: i64) {
         let serves = self.serves();
-        let Some(Heartbeats { timer, leader, unheard_ms }) = &mut self.heartbeats else { return };
+        let Some(Heartbeats { timer, leader, unheard_ms, .. }) = &mut self.heartbeats else {
+            return;
+        };
         let Some(interval_ms) = timer.expire(now_ms) else { return };
         // Before UPTODATE the leader's heartbeats may wait behind a transfer.
         if serves {
@@ -368,6 +372,19 @@ impl Learner {
             self.end(Ended::Unheard)
         } else {
             self.send_packet(FromLearner::Heartbeat)
+        }
+    }
+
+    /// Sends the leader more than fits into one IP packet, once for each connection. If the link drops
+    /// large packets, the leader hears this server no more.
+    pub(crate) fn test_link(&mut self) {
+        if self.serves()
+            && let Some(heartbeats) = &mut self.heartbeats
+            && !std::mem::replace(&mut heartbeats.has_tested_link, true)
+        {
+            for _ in 0..LINK_TEST_BEATS {
+                self.send_packet(FromLearner::Heartbeat);
+            }
         }
     }
 
@@ -463,7 +480,12 @@ impl Learner {
         let timeout_ms = own.heartbeat_timeout_ms;
         self.heartbeats = HeartbeatTimer::start(self.last_heard_ms, timeout_ms)
             .zip(FailureDetector::negotiate(timeout_ms, leader.heartbeat_timeout_ms))
-            .map(|(timer, leader)| Heartbeats { timer, leader, unheard_ms: None });
+            .map(|(timer, leader)| Heartbeats {
+                timer,
+                leader,
+                unheard_ms: None,
+                has_tested_link: false,
+            });
         Ok(())
     }
 

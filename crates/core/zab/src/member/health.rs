@@ -145,18 +145,34 @@ impl Member {
         }
     }
 
-    /// Whether a quorum accuses `server` now, or has lately not been heard by it.
+    /// Whether a quorum waits for `server` now: it accuses that server, or has not been heard by it
+    /// and does not serve again yet.
     pub(super) fn is_rejected(&self, now_ms: i64, server: ServerId) -> bool {
+        self.quorum_reports(now_ms, |health| health.accused == Some(server))
+            || self.quorum_reports(now_ms, |health| {
+                health.unheard_by == Some(server) && !health.serves
+            })
+    }
+
+    fn quorum_reports(&self, now_ms: i64, complaint: impl Fn(&Health) -> bool) -> bool {
         let Some(own) = self.own_health() else { return false };
         // Complaints are repeated five times in that time.
-        let mut current: BTreeMap<_, _> =
-            self.health.recent(now_ms, self.health.timeout_ms / 2).collect();
-        current.insert(self.me, own);
-        let is_named_by_quorum = |named: fn(&Health) -> Option<ServerId>| {
-            self.quorums.is_quorum(|voter| current.get(&voter).and_then(named) == Some(server))
-        };
-        is_named_by_quorum(|health| health.accused)
-            || is_named_by_quorum(|health| health.unheard_by)
+        let current =
+            || self.health.recent(now_ms, self.health.timeout_ms / 2).chain([(self.me, own)]);
+        self.quorums.is_quorum(|voter| {
+            current().any(|(server, health)| server == voter && complaint(&health))
+        })
+    }
+
+    /// If a quorum has lately not been heard by the leader, its links may drop large packets, or may
+    /// have healed. A test blocks all bad links at the same time, and so ends the leader's role.
+    fn test_link_to_deaf_leader(&mut self, now_ms: i64) {
+        let Some(DeafLeader { server, .. }) = self.health.deaf_leader else { return };
+        if self.quorum_reports(now_ms, |health| health.unheard_by == Some(server))
+            && let Role::Learning { learner, .. } = &mut self.role
+        {
+            learner.test_link();
+        }
     }
 
     pub(super) fn paused(&mut self, now_ms: i64, paused_ms: i64) {
@@ -240,6 +256,7 @@ impl Member {
         // What the role has decided before must not be lost if it ends here.
         self.collect(now_ms, history);
         self.leave_rejected_leader(now_ms);
+        self.test_link_to_deaf_leader(now_ms);
         self.give_way_if_starved(now_ms, history);
         self.announce_change(history);
         let last_choices = self.last_choices(now_ms);

@@ -115,9 +115,12 @@ impl World {
             }
             Message::Snapshot(_) => true,
         };
+        let in_flight = &link.channels[channel].in_flight;
+        // TCP joins small messages that are sent together.
+        let needs_large_packet =
+            in_flight.front().is_some_and(is_large) || in_flight.len() >= zab::LINK_TEST_BEATS;
         self.has_gray(link.leader, Gray::BlockedPort)
-            || (self.link_has_gray(id, Gray::SmallMtu)
-                && link.channels[channel].in_flight.front().is_some_and(is_large))
+            || (self.link_has_gray(id, Gray::SmallMtu) && needs_large_packet)
     }
 
     /// Cures all servers, and waits until none has a cause left to give way.
