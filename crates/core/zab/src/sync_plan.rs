@@ -7,7 +7,7 @@ use crate::leader::Item;
 use crate::wire::{Extension, FromLeader};
 
 /// How much more of the log is sent so that a learner keeps a tree of its own.
-const EXTRA_REPLAY_MAX_BYTES: u64 = 64 << 20;
+pub(crate) const EXTRA_REPLAY_MAX_BYTES: u64 = 64 << 20;
 
 /// When a learner gets a snapshot although its history could be continued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

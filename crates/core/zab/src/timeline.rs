@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use proto::Zxid;
 
 use crate::history::{Fingerprint, History, RecordHash, extends};
+use crate::sync_plan::EXTRA_REPLAY_MAX_BYTES;
 
 /// How many of the latest records can be compared. It is above the default of `snapCount`.
 const HASHES_MAX: usize = 1 << 17;
@@ -104,11 +105,45 @@ impl Timeline {
             None if self.base.is_some_and(|base| extends(base, zxid)) => {}
             _ => {
                 self.runs.clear();
-                // The first entry of an epoch does not identify its predecessor.
-                self.base = (zxid.counter() > 1).then(|| Zxid(zxid.0 - 1));
+                self.base = predecessor(zxid);
             }
         }
         self.runs.push_back(Run { first: zxid, last: zxid, bytes });
+    }
+
+    /// The oldest entry.
+    pub fn first(&self) -> Option<Zxid> {
+        self.runs.front().map(|run| run.first)
+    }
+
+    /// How many more bytes of older entries a leader would send in place of a snapshot. `None` if
+    /// the entries from `zxid` on are of no use, so that their log need not be read.
+    pub fn room_back_to(&self, zxid: Zxid) -> Option<u64> {
+        let first = self.first()?;
+        let added = first.0.abs_diff(zxid.0.max(Zxid::new(first.epoch(), 1).0));
+        let count = self.count_after(Zxid(i64::MIN)) as u64 + added;
+        if added == 0 || count > HASHES_MAX as u64 {
+            return None;
+        }
+        EXTRA_REPLAY_MAX_BYTES.checked_sub(self.bytes_between(Zxid(i64::MIN), self.snapshot))
+    }
+
+    /// Adds a log entry before the oldest one, if it certainly precedes that one directly. Logs do not
+    /// show where an epoch ends, and every standalone server uses the zxids of epoch 0.
+    pub fn prepend(&mut self, zxid: Zxid, bytes: u64, hash: RecordHash) -> bool {
+        let count = self.count_after(Zxid(i64::MIN));
+        let Some(run) = self.runs.front_mut() else { return false };
+        let is_predecessor = zxid.next() == run.first && zxid.epoch() > 0 && zxid.counter() > 0;
+        if !is_predecessor || self.hashes.len() < count {
+            return false;
+        }
+        run.first = zxid;
+        run.bytes += bytes;
+        self.base = predecessor(zxid);
+        // Hashes may be left from before a gap.
+        self.hashes.truncate(count);
+        self.hashes.push_back(hash);
+        true
     }
 
     /// A newer snapshot is on the disk.
@@ -236,6 +271,11 @@ impl Timeline {
         let part = |run: &Run| run.bytes * run.count_between(after, upto) / run.count();
         self.runs.iter().map(part).sum()
     }
+}
+
+/// The entry before `zxid`. The first entry of an epoch does not identify it.
+fn predecessor(zxid: Zxid) -> Option<Zxid> {
+    (zxid.counter() > 1).then(|| Zxid(zxid.0 - 1))
 }
 
 impl History for Timeline {

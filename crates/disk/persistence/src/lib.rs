@@ -12,6 +12,7 @@ mod accept_loss;
 mod disk;
 mod files;
 mod load;
+mod older_logs;
 mod open;
 mod rebuild;
 mod recovery;

@@ -106,7 +106,7 @@ impl Files {
         let is_marked_new = storage::is_marked_new(&*self.vfs, &self.dirs);
         let loaded = self.load(Scope::Everything);
         let mut store = StateStore::open(self)?;
-        let (loaded, found) = match loaded {
+        let (mut loaded, found) = match loaded {
             Ok(loaded) => {
                 store.forget_if_copied(loaded.restored.last_zxid)?;
                 let found = self.inspect(&store, &loaded, is_marked_new, options);
@@ -138,6 +138,9 @@ impl Files {
             None => {
                 store.add_epoch_ends(self, &loaded);
                 record_start(&mut store, recovered)?;
+                if let Some(timeline) = &mut loaded.restored.timeline {
+                    self.add_older_logs(timeline);
+                }
             }
         }
         store.member = Some(recovered);

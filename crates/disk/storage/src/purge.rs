@@ -47,13 +47,19 @@ pub fn purge(
 ) -> Result<Vec<Removed>> {
     let Some(kept) = oldest_kept(vfs, dirs, retain, limits)? else { return Ok(Vec::new()) };
     let mut removed = remove_before(vfs, dirs, kept.zxid, limits)?;
-    removed.extend(purge_replaced(vfs, dirs, retain)?);
+    removed.extend(purge_replaced(vfs, dirs, retain, 0)?);
     Ok(removed)
 }
 
 /// The last step of [`purge`], for the files that a leader's snapshot has replaced. Their snapshots
 /// count as the oldest among the `retain`, so the same files go as in Java, which leaves them in place.
-pub fn purge_replaced(vfs: &dyn Vfs, dirs: &DataDirs, retain: usize) -> Result<Vec<Removed>> {
+/// The newest `spared` of them stay in any case, with their logs.
+pub fn purge_replaced(
+    vfs: &dyn Vfs,
+    dirs: &DataDirs,
+    retain: usize,
+    spared: usize,
+) -> Result<Vec<Removed>> {
     let folder = Keep::UntilPurged.folder();
     let (snap_dir, log_dir) = (dirs.snap_dir().join(folder), dirs.log_dir().join(folder));
     let exists = |dir: &Path| vfs.metadata(dir).is_ok();
@@ -61,10 +67,10 @@ pub fn purge_replaced(vfs: &dyn Vfs, dirs: &DataDirs, retain: usize) -> Result<V
     if !exists(&snap_dir) || !exists(&log_dir) || pending::exists(vfs, dirs)? {
         return Ok(Vec::new());
     }
-    let (limit, first_log) = match retain.checked_sub(valid_snapshots(vfs, &dirs.snap_dir())?.len())
-    {
-        None | Some(0) => (Zxid(i64::MAX), Zxid(i64::MAX)),
-        Some(count) => {
+    let in_use = valid_snapshots(vfs, &dirs.snap_dir())?.len();
+    let (limit, first_log) = match retain.saturating_sub(in_use).max(spared) {
+        0 => (Zxid(i64::MAX), Zxid(i64::MAX)),
+        count => {
             let kept = snapshots(vfs, &snap_dir)?.into_iter().rev().take(count).next_back();
             let limit = kept.map_or(Zxid::ZERO, |snapshot| snapshot.zxid);
             let spanning = logs(vfs, &log_dir)?.into_iter().rfind(|log| log.zxid <= limit);

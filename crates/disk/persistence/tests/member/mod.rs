@@ -1,6 +1,7 @@
 //! A member's disk when it is full, new, lost or damaged.
 
 mod copies;
+mod older_logs;
 mod snapshots;
 
 use std::sync::Arc;

@@ -11,7 +11,7 @@ const REPLACED_LOG: &str = "/data/version-2/set-aside.replaced/log.100000001";
 const LEADER: Option<ServerId> = Some(ServerId(3));
 
 /// Writes a snapshot whose stated digest is off by `error`; returns the digest of its nodes.
-fn write_snapshot(files: &Files, error: i64) -> storage::Result<i64> {
+pub(super) fn write_snapshot(files: &Files, error: i64) -> storage::Result<i64> {
     let mut tree = files.load(Scope::Everything).unwrap().tree;
     let mut plan = tree.begin_snapshot().unwrap();
     plan.digest.digest += error;
@@ -58,6 +58,8 @@ fn replaced_files_stay_while_they_are_among_the_retained_snapshots() {
         disk.commit().unwrap();
         write_snapshot(&files, 0).unwrap();
     }
+    storage::purge_replaced(&vfs, &files.dirs, 3, 1).unwrap();
+    assert!(vfs.read(REPLACED_LOG).is_ok());
     storage::purge(&vfs, &files.dirs, 3, files.recovery.limits).unwrap();
     assert!(vfs.read(REPLACED_LOG).is_err());
     assert_eq!(start(&vfs).1.copy_of, None);

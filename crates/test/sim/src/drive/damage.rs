@@ -1,14 +1,11 @@
 //! Injects damage into the files of a stopped server.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use persistence::{Files, Scope};
 use proto::Zxid;
 use storage::log::LogChain;
 use storage::vfs::{Crash, MemVfs, Vfs};
-use storage::{Keep, STATE_FILE, StateFile};
-use tree::DataTree;
+use storage::{STATE_FILE, StateFile};
 
 use super::{Drive, Record};
 use crate::rng::Rng;
@@ -153,24 +150,6 @@ impl Drive {
         self.record.is_foreign = true;
         self.record.wiped = true;
         Some(())
-    }
-
-    /// The tree of the files that a leader's snapshot has replaced, while they are kept.
-    pub(crate) fn replaced_tree(&self) -> Option<DataTree> {
-        let (snap_dir, log_dir) = (self.files.dirs.snap_dir(), self.files.dirs.log_dir());
-        let folder = Keep::UntilPurged.folder();
-        let snapshots = storage::snapshots(&self.vfs, &snap_dir.join(folder)).ok()?;
-        let logs = storage::logs(&self.vfs, &log_dir.join(folder)).ok()?;
-        let copy = MemVfs::new();
-        for (dir, files) in [(snap_dir, snapshots), (log_dir, logs)] {
-            copy.create_dir_all(&dir).ok()?;
-            for file in files {
-                copy.put(dir.join(file.path.file_name()?), &self.vfs.read(&file.path).ok()?);
-            }
-        }
-        let files = Files { vfs: Arc::new(copy), ..self.files.clone() };
-        let loaded = files.load(Scope::Everything).ok()?;
-        (loaded.recovered.last_zxid > Zxid::ZERO).then_some(loaded.tree)
     }
 
     /// An operator accepts the loss.

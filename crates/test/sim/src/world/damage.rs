@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use proto::{Data, OpCode, ServerId, SessionId, Txn, TxnHeader, Zxid};
-use tree::{DataTree, Watches};
+use proto::{Data, OpCode, ServerId, SessionId, Txn, TxnHeader};
+use tree::Watches;
 
 use super::World;
 use crate::drive::Damage;
@@ -143,8 +143,11 @@ impl World {
     pub(super) fn diverge(&mut self, id: ServerId) {
         self.note(format_args!("{id} diverges"));
         let Some(server) = &mut self.machine(id).server else { return };
-        let zxid = server.tree.last_processed();
-        make_wrong(&mut server.tree, zxid);
+        let (zxid, op) = (server.tree.last_processed(), OpCode::SetData.code());
+        let header = TxnHeader { client_id: SessionId(0), cxid: 0, zxid, time_ms: 0, op };
+        let txn =
+            Txn::SetData { path: DIVERGING_PATH.into(), data: Data::new(b"wrong"), version: 7 };
+        server.tree.apply(&header, &txn, None, &mut Watches::with_seed(1), &mut Vec::new());
         self.diverged.insert(id);
         self.has_wrong_digests = true;
     }
@@ -158,13 +161,4 @@ impl World {
             self.diverged.remove(&id);
         }
     }
-}
-
-/// Changes a node as if the transaction `zxid` had done so.
-pub(super) fn make_wrong(tree: &mut DataTree, zxid: Zxid) {
-    let (last, op) = (tree.last_processed(), OpCode::SetData.code());
-    let header = TxnHeader { client_id: SessionId(0), cxid: 0, zxid, time_ms: 0, op };
-    let txn = Txn::SetData { path: DIVERGING_PATH.into(), data: Data::new(b"wrong"), version: 7 };
-    tree.apply(&header, &txn, None, &mut Watches::with_seed(1), &mut Vec::new());
-    tree.set_last_processed(last);
 }

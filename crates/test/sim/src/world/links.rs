@@ -114,9 +114,6 @@ impl World {
             }
             Item::Snapshot { zxid } => {
                 self.syncs[2] += 1;
-                if let Some(open) = self.network.links.get(&link) {
-                    self.note_copy(id, open.learner);
-                }
                 self.note(format_args!("{id} sends a snapshot of {zxid} to {link}"));
                 match self.machines[&id].disk.pack(zxid) {
                     Ok(transfer) => {

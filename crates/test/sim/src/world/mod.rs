@@ -94,7 +94,6 @@ pub(crate) struct World {
     diverged: BTreeSet<ServerId>,
     /// Whether one ever was.
     has_wrong_digests: bool,
-    wrong_copies: disputes::WrongCopies,
     /// Servers for whose data a member of an ensemble without nodes has given up its own.
     bringing_data: BTreeSet<ServerId>,
 }
@@ -216,7 +215,6 @@ impl World {
             grant: None,
             diverged: BTreeSet::new(),
             has_wrong_digests: false,
-            wrong_copies: disputes::WrongCopies::default(),
             bringing_data: BTreeSet::new(),
             knobs,
         };

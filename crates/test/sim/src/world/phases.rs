@@ -248,7 +248,6 @@ impl World {
             let what = format!("a client was told that {session} is gone, and it is open");
             return self.violated("S1 global session", what);
         }
-        let tree = self.expected_on_servers(tree);
         for id in self.running() {
             if let Err((rule, what)) = self.is_equal(id, &tree) {
                 return self.violated(rule, what);

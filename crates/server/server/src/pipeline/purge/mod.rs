@@ -196,7 +196,7 @@ pub(crate) fn purge_if_full(config: &Config, dirs: &DataDirs, was_full: bool) {
 fn purge_replaced(dirs: &DataDirs, disk: &DiskStatus) {
     let _alone = disk.lock_removal();
     // It is tried again every second, so a failure is left for the next purge to report.
-    let removed = storage::purge_replaced(&OsVfs, dirs, RETAIN_MIN).unwrap_or_default();
+    let removed = storage::purge_replaced(&OsVfs, dirs, RETAIN_MIN, 0).unwrap_or_default();
     for file in removed.iter().filter(|file| file.failure.is_none()) {
         info!("Removing file: {}", file.path.display());
     }
@@ -223,7 +223,9 @@ fn purge(
         }
         let mut removed =
             storage::remove_before(&OsVfs, dirs, kept.zxid, settings::limits(config))?;
-        removed.extend(storage::purge_replaced(&OsVfs, dirs, retain)?);
+        // If the leader's snapshot was wrong, the tree that it replaced may be the last right one. That
+        // tree goes only when room is needed.
+        removed.extend(storage::purge_replaced(&OsVfs, dirs, retain, 1)?);
         Ok::<_, storage::Error>(Some(removed))
     };
     match run() {
