@@ -28,7 +28,7 @@ pub(super) struct Comparison {
     /// The match with the digest that a quorum of witnesses has.
     pub quorum: Option<Match>,
     pub servers: BTreeMap<ServerId, Match>,
-    /// Whether a quorum of voters report a digest mismatch although none of them differs from this
+    /// Whether a quorum of voters report a digest mismatch although no voter differs from this
     /// server. The stated digest is then wrong, not their disks.
     pub is_mismatch_common: bool,
 }
@@ -60,10 +60,8 @@ impl Comparison {
                 }
             }
         }
-        let is_mismatch_common = present.is_quorum_of(|voter| {
-            status_of(voter).is_some_and(|status| status.digest_differs)
-                && !matches!(servers.get(&voter), Some(Match::Different(_)))
-        });
+        let is_mismatch_common = servers.values().all(|found| matches!(found, Match::Same(_)))
+            && present.is_quorum_of(|voter| status_of(voter).is_some_and(|it| it.digest_differs));
         Comparison { quorum, servers, is_mismatch_common }
     }
 
@@ -77,5 +75,37 @@ impl Comparison {
 
     pub(super) fn agrees_with(&self, server: ServerId) -> bool {
         matches!(self.servers.get(&server), Some(Match::Same(_)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use membership::quorum::{Quorums, Verifier};
+
+    use super::*;
+    use crate::ServerState;
+    use crate::member::voter_status::VoterReports;
+    use crate::wire::Status;
+
+    fn report(zxid: i64, digest: i64, digest_differs: bool) -> Report {
+        let digests = vec![(Zxid(zxid), digest)];
+        let status = Status { digests, digest_differs, ..Status::default() };
+        Report { state: ServerState::Following, vote: None, status: Some(status) }
+    }
+
+    #[test]
+    fn the_mismatch_of_a_lagging_voter_does_not_excuse_a_contradicted_tree() {
+        let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
+        let own = report(9, 100, true);
+        let digests = Digests { recent: vec![(Zxid(9), 100)], ..Digests::default() };
+        let is_common = |peers: &VoterReports| {
+            let present = peers.present(0, &quorums, ServerId(1), &own);
+            Comparison::of(&digests, None, &present).is_mismatch_common
+        };
+        let mut peers = VoterReports::default();
+        peers.record(0, ServerId(2), report(5, 50, true));
+        assert!(is_common(&peers));
+        peers.record(0, ServerId(3), report(9, 101, false));
+        assert!(!is_common(&peers));
     }
 }
