@@ -174,7 +174,7 @@ pub struct SecurePort {
 /// The result of one probe.
 enum Fact {
     Data(Box<DataFiles>),
-    Server(Server),
+    Server(Box<Server>),
     SecurePort(SecurePort),
     Admin(String, Box<AdminView>),
     PeerPort(PeerPort),
@@ -478,7 +478,7 @@ impl Evidence {
         for fact in facts {
             match fact {
                 Fact::Data(data) => self.data.push(*data),
-                Fact::Server(server) => self.servers.push(server),
+                Fact::Server(server) => self.servers.push(*server),
                 Fact::SecurePort(port) => self.secure_ports.push(port),
                 Fact::Admin(host, view) => views.push((host, view)),
                 Fact::PeerPort(port) => self.peer_ports.push(port),
@@ -519,12 +519,13 @@ fn query(
     client_tls: &ClientTls,
     words: &'static [&'static str],
 ) -> Option<Job<Fact>> {
-    let silent = Fact::Server(Server::silent(host, port, is_named));
+    let silent = Fact::Server(Box::new(Server::silent(host, port, is_named)));
     let host = host.to_owned();
     let name = format!("the server at {host}:{port}");
     let client_tls = client_tls.clone();
-    let work =
-        move || Fact::Server(Server::query(&host, port, is_named, timeout, &client_tls, words));
+    let work = move || {
+        Fact::Server(Box::new(Server::query(&host, port, is_named, timeout, &client_tls, words)))
+    };
     (port > 0).then(|| Job::new(name, work).or_on_timeout(silent))
 }
 
