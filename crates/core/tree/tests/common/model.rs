@@ -66,12 +66,13 @@ impl Model {
                 })
             }
             Txn::CloseSession { paths } => {
-                let owned: Vec<String> = self
+                let mut owned: Vec<String> = self
                     .nodes
                     .iter()
                     .filter(|(_, (_, _, stat))| stat.ephemeral_owner == session)
                     .map(|(path, _)| path.clone())
                     .collect();
+                owned.sort_by_key(|path| self.nodes[path].2.czxid);
                 let listed = paths.iter().flatten().map(|path| path.to_string());
                 for path in listed.chain(owned) {
                     let _ = self.delete(zxid, &path);
