@@ -2,8 +2,11 @@
 
 use super::table::Kind;
 use super::words::{distance, letters};
-use crate::keys::{self, KeySpec};
+use crate::keys::{self, KeySpec, Style};
 use crate::suggest;
+
+/// Names that are so long that fewer than half of their words identify them.
+const SHORT_NAMES: [(&str, &str); 1] = [("requireSasl", "sessionRequireClientSASLAuth")];
 
 /// The one security setting among the properties of the Java platform.
 const JAAS_FILE: &str = "java.security.auth.login.config";
@@ -73,9 +76,13 @@ fn same_letters(name: &str) -> Option<&'static KeySpec> {
 /// A far name counts only if it is a security setting that `value` fits.
 fn same_words(key: &str, value: &str) -> Option<&'static KeySpec> {
     let fits = |spec: &KeySpec| Kind::of(spec.name()).is_some_and(|kind| kind.fits(value));
-    let alike = keys::all().filter_map(|spec| Some((distance(key, spec.name())?, spec)));
+    let has_choice =
+        |spec: &KeySpec| matches!(spec.style, Style::OneOf(all) if all.contains(&value));
+    let short = SHORT_NAMES.iter().filter_map(|(short, name)| Some((*short, keys::by_key(name)?)));
+    let names = keys::all().map(|spec| (spec.name(), spec)).chain(short);
+    let alike = names.filter_map(|(name, spec)| Some((distance(key, name)?, spec)));
     let alike = alike.filter(|(distance, spec)| !distance.is_far() || fits(spec));
-    alike.min_by_key(|(distance, _)| *distance).map(|(_, spec)| spec)
+    alike.min_by_key(|(distance, spec)| (*distance, !has_choice(spec))).map(|(_, spec)| spec)
 }
 
 /// The setting that begins with `key`, or else the longest security setting that `key` contains and

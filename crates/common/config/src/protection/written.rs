@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::spelling::last_name;
 use crate::keys::{self, KeySpec};
-use crate::{Config, Origin, Properties, SystemProperties, values};
+use crate::{AuthProvider, Config, Origin, Properties, SystemProperties, sections, values};
 
 /// A line of the file, or a flag.
 pub struct Line {
@@ -119,6 +119,13 @@ fn implied(config: &Config) -> Vec<(&'static str, String)> {
         ("sslQuorumReloadCertFiles", tls.reload_cert_files.to_string()),
         ("oxkeeper.console", config.admin.console.mode.name().to_owned()),
     ];
+    let schemes = config.auth.enforced_schemes.iter();
+    implied.extend(schemes.map(|schemes| ("enforce.auth.schemes", schemes.join(","))));
+    for (class, provider) in sections::PROVIDERS {
+        if matches!(provider, AuthProvider::Ip | AuthProvider::Digest) {
+            implied.push(("authProvider.*", class.to_owned()));
+        }
+    }
     for (name, property) in config.properties.iter() {
         if let Some(spec) = keys::by_property(name).filter(|_| property.origin == Origin::BuiltIn) {
             implied.push((spec.name(), property.value.clone()));

@@ -55,6 +55,7 @@ fn a_name_without_effect_is_refused_with_the_right_one() {
         ("clientportssl=2281", "secureClientPort"),
         ("-Dzookeeper.ssl.port=2281", "secureClientPort"),
         ("quorum.useTLS=true", "sslQuorum"),
+        ("sasl.required=true", "sessionRequireClientSASLAuth"),
         ("secureQuorum=true", "sslQuorum"),
         ("tls.truststore.path=/ca", "ssl.trustStore.location"),
         ("admin.https=true", "admin.forceHttps"),
@@ -176,6 +177,8 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
         "admin.enableServer=True",
         "admin.snapshot.enabled=no",
         "admin.port=8081",
+        "ssl.provider=JDK",
+        "zookeeper.authProvider.3=org.apache.zookeeper.server.auth.DigestAuthenticationProvider",
         "admin.disableServer=false",
         "ssl.endpoint.identification.algorithm=HTTPS",
         "zookeeper.ssl.client.enable=true",
@@ -242,4 +245,13 @@ fn a_value_that_asks_for_the_open_level_starts() {
 fn a_switch_without_an_equals_sign_is_refused() {
     assert!(Server::new().load("audit.enable").is_err());
     assert!(Server::new().load_with(&["-Dzookeeper.audit.enable"]).is_err());
+}
+
+#[test]
+fn the_spelling_of_apaches_guide_starts_only_if_its_scheme_is_enforced_anyway() {
+    let lines =
+        format!("dataDir=%\nclientPort=2181\nauthProvider.1={SASL}\nenforce.auth.scheme=sasl\n");
+    let error = Server::new().load(&lines).unwrap_err().to_string();
+    assert!(error.contains("enforce.auth.schemes"), "{error}");
+    Server::new().load(&format!("{lines}sessionRequireClientSASLAuth=true")).unwrap();
 }
