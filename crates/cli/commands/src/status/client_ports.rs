@@ -21,12 +21,22 @@ struct Listed<'a> {
     client_port: Option<Server>,
 }
 
-pub(super) async fn list(port: &ClientPort, output: Output) -> Result<List, Failure> {
+/// `told` is the list of a server without a quorum. It names the members if no named server serves.
+pub(super) async fn list(
+    port: &ClientPort,
+    told: Option<&List>,
+    output: Output,
+) -> Result<List, Failure> {
     let answers = ask_all(port, parse_servers(&port.servers)?).await;
     require_one(&answers)?;
     let serving = answers.iter().find(|answer| answer.role().has_leader());
-    let mut list = match serving.map(|answer| answer.server.clone()) {
-        Some(serving) => whole_ensemble(port, &serving, answers, output).await?,
+    let usual_port = serving.unwrap_or(&answers[0]).server.port;
+    let config = match serving {
+        Some(serving) => Some(read_server_list(port, &serving.server, output).await?),
+        None => told.and_then(server_list_of),
+    };
+    let mut list = match config {
+        Some(config) => whole_ensemble(port, &config, usual_port, answers, output).await?,
         None => named_servers(&answers),
     };
     list.compute_lag();
@@ -57,18 +67,26 @@ fn named_servers(answers: &[Answer]) -> List {
     List { standalone, members, ..List::default() }
 }
 
-/// Reads the server list from `serving`, and asks the members that have no answer yet.
+/// `None` with groups or an oracle, which a `List` does not describe.
+fn server_list_of(list: &List) -> Option<Membership> {
+    let line =
+        |member: &Member| Some(format!("server.{}={}\n", member.id, member.address.as_ref()?));
+    let text: String = list.members.iter().map(line).collect::<Option<_>>()?;
+    config::read_members(text.as_bytes()).ok().filter(|_| !list.has_special_quorum)
+}
+
+/// Asks the members that have no answer yet.
 async fn whole_ensemble(
     port: &ClientPort,
-    serving: &Server,
+    config: &Membership,
+    usual_port: u16,
     mut answers: Vec<Answer>,
     output: Output,
 ) -> Result<List, Failure> {
-    let config = read_server_list(port, serving, output).await?;
     let listed: Vec<_> = config
         .members
         .values()
-        .map(|line| Listed { line, client_port: client_port(line, &config, serving.port) })
+        .map(|line| Listed { line, client_port: client_port(line, config, usual_port) })
         .collect();
 
     // A Java server that the user has named by another address shows its id only in a session.

@@ -40,7 +40,13 @@ impl Args {
             (false, _) if list.tick_time == 0 && up == 0 => {
                 "No quorum: none of the named servers is serving".to_owned()
             }
-            (false, _) => format!("No quorum: {up} of {all} voters are serving"),
+            (false, _) if list.tick_time == 0 => {
+                format!("No quorum: {up} of {all} voters are serving")
+            }
+            (false, _) => format!(
+                "No quorum: {up} of {all} voters are serving, as far as server {} can see",
+                list.server
+            ),
             (true, None) if list.standalone => "Standalone server".to_owned(),
             (true, None) => format!("Leader: unknown. {up} of {all} voters are known to serve"),
             (true, Some(leader)) => {
@@ -84,7 +90,8 @@ async fn list_of(target: &Target, output: Output) -> Result<List, Failure> {
         Err(failure) if target.prefers_admin() => Err(failure),
         asked => {
             // The server that has answered may be the one that is cut off.
-            let seen = client_ports::list(&target.client_port(output).await?, output).await;
+            let port = target.client_port(output).await?;
+            let seen = client_ports::list(&port, asked.as_ref().ok(), output).await;
             match (asked, seen) {
                 (Ok(_), Ok(seen)) if has_quorum(&seen) => Ok(seen),
                 (asked, seen) => asked.or(seen),

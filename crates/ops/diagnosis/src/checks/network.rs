@@ -93,7 +93,11 @@ fn absent(evidence: &Evidence) -> Vec<Problem> {
         };
         let next = evidence.installation.query(evidence.servers.first()?, "srvr");
         let found = Problem::new(Severity::Broken, format!("server {}", member.id), what, next);
-        Some(found.fix("Run `oxkeeper doctor` on its host."))
+        let found = found.fix("Run `oxkeeper doctor` on its host.");
+        Some(match member.problem {
+            Some(_) => found.possible_causes(&[STOPPED, "only the named server cannot reach it"]),
+            None => found,
+        })
     };
     let is_absent = |member: &&Member| {
         member.is_silent || matches!(member.role, Role::Unreachable | Role::Looking)
