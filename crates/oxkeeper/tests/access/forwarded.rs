@@ -15,6 +15,8 @@ const FORWARDED: &str = "GET /load, PUT /slow_threshold, GET /access_status, GET
 fn has_login(setup: Setup, login: Login) -> bool {
     match setup {
         Setup::Image => false,
+        // Java's client port refuses the super user's password there, too.
+        Setup::RequiredSasl => false,
         Setup::Roles => matches!(login, Login::Super | Login::Named),
         _ => login == Login::Super,
     }
@@ -88,7 +90,8 @@ fn check_pair(setup: Setup, of_second: &[&str], open_to: &[Place]) {
         }
     }
     let ask = |line| site.ask(line, Login::Super, Place::Remote);
-    assert!(ask("GET /servers/2/load").text().contains(r#""server":2"#));
+    let is_admitted = has_login(setup, Login::Super) || open_to.contains(&Place::Remote);
+    assert_eq!(ask("GET /servers/2/load").text().contains(r#""server":2"#), is_admitted);
     for line in ["PUT /servers/2/log_level", "GET /servers/2/servers/1/load", "GET /servers/7/load"]
     {
         assert_eq!(ask(line).status, 404, "{line}");
@@ -117,7 +120,7 @@ fn with_users_and_roles() {
 
 #[test]
 fn with_required_sasl() {
-    check_pair(Setup::RequiredSasl, &[], &[]);
+    check_forwarding(Setup::RequiredSasl);
 }
 
 #[test]

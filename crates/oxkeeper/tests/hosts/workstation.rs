@@ -171,6 +171,12 @@ fn a_member_that_is_cut_off_asks_the_others_and_they_check_the_login() {
     let session = session.trim();
 
     site.shows("ox top --once", &["follower", "it has no quorum", "zk3"]);
+    let status = site.try_run("ox status").unwrap_err();
+    assert!(status.contains("as far as server 1 can see"), "{status}");
+    site.shows(
+        "on 2 status --servers zk1:2181 --auth digest:boss:pw",
+        &["Leader: server 3. 2 of 3"],
+    );
     site.shows("ox changes /late", &["create /late", "zk1:2181 has no quorum"]);
     site.shows("ox session list", &[session, "server 1: this server has no leader", "server 3:"]);
     site.shows(&format!("ox session close {session}"), &["Closed"]);
@@ -180,6 +186,20 @@ fn a_member_that_is_cut_off_asks_the_others_and_they_check_the_login() {
         let refused = site.try_run(&format!("ox {command}")).unwrap_err();
         assert!(refused.contains("Not authorized"), "{command}: {refused}");
     }
+}
+
+#[test]
+fn another_account_of_a_host_only_observes_a_member_with_its_admin_port_on_loopback() {
+    let Some(site) = Site::start("admin.serverAddress=127.0.0.1", "") else { return };
+    let status = |uid, route| {
+        site.run(&format!(
+            "ip netns exec zk1 setpriv --reuid {uid} --regid {uid} --clear-groups \
+             curl -qso /dev/null -w '%{{http_code}}' 127.0.0.1:8080/servers/2/{route}"
+        ))
+    };
+    assert_eq!(status(0, "backup/snapshot"), "200");
+    assert_eq!(status(1001, "load"), "200");
+    assert_eq!(status(1001, "backup/snapshot"), "403");
 }
 
 #[test]

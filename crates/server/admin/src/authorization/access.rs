@@ -147,10 +147,12 @@ impl Access {
 
     /// Decides by the present ACL of `/` whether the caller has a capability, and logs nothing.
     pub(crate) fn authorize(&self, capability: Capability) -> Result<Grant, Denial> {
-        if !self.bypasses_admin_port() {
+        if !self.bypasses_admin_port(capability) {
             return self.server.authorize(self.principal(), capability, self.interface);
         }
-        // A site may rely on its closed admin port, so neither an address nor an ACL counts here.
+        // A site may rely on its closed admin port. So everybody needs the authentication that clients
+        // need, and neither an address nor an ACL counts.
+        self.server.authenticate_client(self.principal())?;
         let ids = Vec::from_iter(self.ids.iter().filter(|id| id.scheme() != "ip").cloned());
         let login = Principal { ids: &ids, ..self.principal() };
         match self.server.authorize(login, capability, self.interface) {
@@ -164,14 +166,20 @@ impl Access {
     }
 
     /// A forwarded caller has come to the sender's admin port. It bypasses this server's if that is
-    /// closed to callers from such a place.
-    fn bypasses_admin_port(&self) -> bool {
+    /// closed to callers from such a place. The other accounts of the sender's machine may only observe
+    /// through a port on loopback: this server can have data that the sender lacks.
+    fn bypasses_admin_port(&self, capability: Capability) -> bool {
         match self.entrance {
             Entrance::HttpPort => false,
             Entrance::ClientPort => true,
             Entrance::Member => {
                 let is_hidden = net::is_loopback(&self.config().admin.address);
-                self.admin_port() == 0 || is_hidden && !self.origin.is_local()
+                let counts_as_local = match self.origin {
+                    Origin::ServerAccount => true,
+                    Origin::Local => capability == Capability::Observe,
+                    Origin::Remote | Origin::Proxy => false,
+                };
+                self.admin_port() == 0 || is_hidden && !counts_as_local
             }
         }
     }

@@ -173,12 +173,14 @@ impl Policy {
         }
     }
 
-    /// Refuses a caller whom no client port would serve. HTTP has no SASL, so the super user passes,
-    /// and the password of an administrator stands for SASL.
+    /// As [`Policy::authenticate_client`], for the admin port. There the super user passes, as in Java.
     pub(crate) fn authenticate(&self, caller: Principal<'_>) -> Result<(), Denial> {
-        if caller.is_super_user() {
-            return Ok(());
-        }
+        if caller.is_super_user() { Ok(()) } else { self.authenticate_client(caller) }
+    }
+
+    /// Refuses a caller whom no client port would serve. HTTP has no SASL, so the password of the first
+    /// administrator stands for it: a site chooses that by creating one.
+    pub(crate) fn authenticate_client(&self, caller: Principal<'_>) -> Result<(), Denial> {
         let stands_for_sasl = || {
             self.rules.enforced_schemes.iter().any(|scheme| scheme == "sasl")
                 && self.trusts_users()

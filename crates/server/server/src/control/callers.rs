@@ -52,6 +52,11 @@ impl ServerHandle {
         self.shared.policy.authenticate(caller)
     }
 
+    /// As [`ServerHandle::authenticate`], but of the super user too.
+    pub fn authenticate_client(&self, caller: Principal<'_>) -> Result<(), Denial> {
+        self.shared.policy.authenticate_client(caller)
+    }
+
     /// Decides by the present ACL of `/` whether the caller has a capability. It logs nothing.
     pub fn authorize(
         &self,
