@@ -117,14 +117,9 @@ impl Timeline {
     }
 
     /// How many more bytes of older entries a leader would send in place of a snapshot. `None` if
-    /// the entries from `zxid` on are of no use, so that their log need not be read.
-    pub fn room_back_to(&self, zxid: Zxid) -> Option<u64> {
-        let first = self.first()?;
-        let added = first.0.abs_diff(zxid.0.max(Zxid::new(first.epoch(), 1).0));
-        let count = self.count_after(Zxid(i64::MIN)) as u64 + added;
-        if added == 0 || count > HASHES_MAX as u64 {
-            return None;
-        }
+    /// [`Timeline::prepend`] would take none.
+    pub fn room_for_older_bytes(&self) -> Option<u64> {
+        self.first().and_then(predecessor).filter(|zxid| zxid.epoch() > 0)?;
         EXTRA_REPLAY_MAX_BYTES.checked_sub(self.bytes_between(Zxid(i64::MIN), self.snapshot))
     }
 
@@ -133,8 +128,7 @@ impl Timeline {
     pub fn prepend(&mut self, zxid: Zxid, bytes: u64, hash: RecordHash) -> bool {
         let count = self.count_after(Zxid(i64::MIN));
         let Some(run) = self.runs.front_mut() else { return false };
-        let is_predecessor = zxid.next() == run.first && zxid.epoch() > 0 && zxid.counter() > 0;
-        if !is_predecessor || self.hashes.len() < count {
+        if predecessor(run.first) != Some(zxid) || zxid.epoch() == 0 {
             return false;
         }
         run.first = zxid;
@@ -142,7 +136,9 @@ impl Timeline {
         self.base = predecessor(zxid);
         // Hashes may be left from before a gap.
         self.hashes.truncate(count);
-        self.hashes.push_back(hash);
+        if self.hashes.len() == count && count < HASHES_MAX {
+            self.hashes.push_back(hash);
+        }
         true
     }
 

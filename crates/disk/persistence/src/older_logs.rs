@@ -25,7 +25,7 @@ impl Files {
         let Some(first) = timeline.first() else { return };
         let logs = storage::logs(&*self.vfs, &self.dirs.log_dir()).unwrap_or_default();
         for log in logs.iter().rev().filter(|log| log.zxid < first) {
-            let Some(room_bytes) = timeline.room_back_to(log.zxid) else { return };
+            let Some(room_bytes) = timeline.room_for_older_bytes() else { return };
             let Some(entries) = self.read_entries(&log.path, room_bytes) else { return };
             for Entry { zxid, bytes, hash } in entries.into_iter().rev() {
                 if !timeline.prepend(zxid, bytes, hash) {
