@@ -127,6 +127,7 @@ schedules! {
     early_commit_unseen
     early_commit_weights
     early_commit_wiped
+    election_voter_leaves
     empty_first_start
     empty_majority
     empty_needs_all_voters

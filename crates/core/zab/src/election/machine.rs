@@ -206,9 +206,28 @@ impl Election {
     /// Whether nothing answers any more at the address of the leader decided on, or it has begun
     /// another search.
     pub(crate) fn is_leader_gone(&self) -> bool {
+        let Phase::Settled { vote, .. } = &self.phase else { return false };
+        self.down.contains(&vote.leader) || self.looks_again(vote.leader)
+    }
+
+    /// Whether `server` has been reached, and not been lost since.
+    pub(crate) fn is_up(&self, server: ServerId) -> bool {
+        server == self.me || self.seen.contains(&server) && !self.down.contains(&server)
+    }
+
+    /// Whether `voter` has begun a later search than the one that this server has decided.
+    pub(crate) fn looks_again(&self, voter: ServerId) -> bool {
         let Phase::Settled { vote, looking, .. } = &self.phase else { return false };
-        let looks_again = |heard: &Received| heard.notification.round > vote.round;
-        self.down.contains(&vote.leader) || looking.get(&vote.leader).is_some_and(looks_again)
+        looking.get(&voter).is_some_and(|heard| heard.notification.round > vote.round)
+    }
+
+    /// Whether `voter` joins `leader` on that leader's word, without hearing of a quorum of followers.
+    pub(crate) fn joins_without_quorum(&self, voter: ServerId, leader: ServerId) -> bool {
+        // That leader has the voter's earlier vote, or the oracle's grant.
+        let is_one_of_two =
+            self.oracle.is_configured() && self.quorums.committed().is_one_of_two(leader);
+        // An isolated server would never hear from a quorum which server to follow.
+        is_one_of_two || self.isolated().contains(&voter)
     }
 
     /// The oracle of a two-voter ensemble.
@@ -237,6 +256,11 @@ impl Election {
 
     fn start(&mut self, now_ms: i64, history_end: Option<HistoryEnd>) {
         let buffered = self.buffered(now_ms);
+        // These votes end an isolation as new ones do. Otherwise this server would choose a voter
+        // that is about to choose it.
+        for &from in buffered.keys() {
+            self.heard_from(from);
+        }
         let excluded = self.excluded(now_ms);
         // A peer may have sent the highest possible round. Java's counter wraps, too.
         self.round = self.round.wrapping_add(1);
@@ -349,16 +373,20 @@ impl Election {
     /// Notes who is isolated.
     fn update_connectivity(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
-        self.connectivity.heard(from);
         let has_changed = self.connectivity.set_isolated(from, is_isolated);
-        if self.connectivity.reaches_quorum(self.me, &self.quorums)
-            && self.connectivity.set_isolated(self.me, false)
-        {
+        if self.heard_from(from) {
             // The votes of the new round tell the others.
             self.restart(now_ms);
         } else if has_changed {
             self.apply_exclusions(now_ms);
         }
+    }
+
+    /// Returns whether that has ended this server's isolation.
+    fn heard_from(&mut self, server: ServerId) -> bool {
+        self.connectivity.heard(server);
+        self.connectivity.reaches_quorum(self.me, &self.quorums)
+            && self.connectivity.set_isolated(self.me, false)
     }
 
     /// Returns whether this server has just found itself isolated.
@@ -427,11 +455,7 @@ impl Election {
     fn count(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let takes_configs = self.settings.takes_configs;
         let leads = notification.state == ServerState::Leading && notification.leader == from;
-        // That leader has this server's earlier vote, or the oracle's grant.
-        let is_one_of_two =
-            self.oracle.is_configured() && self.quorums.committed().is_one_of_two(from);
-        // An isolated server would never hear from a quorum which server to follow.
-        let trusts_leader = leads && (is_one_of_two || self.isolated().contains(&self.me));
+        let trusts_leader = leads && self.joins_without_quorum(self.me, from);
         let Phase::Looking(looking, _) = &mut self.phase else { return };
         if from == self.me {
             return;

@@ -150,6 +150,10 @@ impl Leader {
         self.check_disloyal_voters(now_ms);
     }
 
+    pub(crate) fn is_connected(&self, voter: ServerId) -> bool {
+        self.peers.values().any(|peer| peer.counted_as() == Some(voter))
+    }
+
     /// Gives up early if a voter has begun a new election before the epoch is established
     /// (ZOOKEEPER-3109). That voter may follow another leader and never connect.
     fn check_disloyal_voters(&mut self, now_ms: i64) {
@@ -160,8 +164,7 @@ impl Leader {
         if !waiting || now_ms - self.started_ms <= wait_ms || self.is_quorum_with_me(supporters) {
             return;
         }
-        let connected = |voter| self.peers.values().any(|peer| peer.counted_as() == Some(voter));
-        let disloyal = self.looking_voters.keys().copied().find(|voter| !connected(*voter));
+        let disloyal = self.looking_voters.keys().copied().find(|voter| !self.is_connected(*voter));
         if let Some(voter) = disloyal {
             self.end(Ended::DisloyalVoter(voter));
         }

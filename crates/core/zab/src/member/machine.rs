@@ -176,6 +176,7 @@ impl Member {
         }
         self.enforce_access_control(now_ms);
         self.collect(now_ms, history);
+        self.yield_without_voters(now_ms);
         self.probe_if_due(now_ms, history);
         self.announce_recovery_if_due(now_ms, history);
     }
@@ -412,19 +413,6 @@ impl Member {
         self.outputs.push_back(Output::Lead);
         self.role = Role::Leading(Box::new(leader));
         self.update_doubts();
-    }
-
-    /// Steps down if a quorum follows another leader. A peer resends its last notification on a new
-    /// connection, so a restarted server can be elected by votes from before. It would wait for
-    /// followers until initLimit.
-    pub(super) fn yield_to_other_leader(&mut self, now_ms: i64) {
-        if self.leader().is_none_or(Leader::was_established) {
-            return;
-        }
-        let leader = self.peers.later_leader(&self.quorums, self.recovered.position.current);
-        if let Some(other) = leader.filter(|leader| *leader != self.me) {
-            self.stop_leading(now_ms, leader::Ended::OtherLeader(other));
-        }
     }
 
     fn begin_learning(&mut self, now_ms: i64, state: ServerState, vote: Vote) {

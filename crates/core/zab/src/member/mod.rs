@@ -26,6 +26,7 @@ mod ensemble_id;
 mod health;
 mod io;
 mod machine;
+mod new_leader;
 mod observer_master;
 mod participation;
 mod pauses;

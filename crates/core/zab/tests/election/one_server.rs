@@ -290,3 +290,18 @@ fn a_last_choice_is_elected_at_once_only_if_no_other_candidate_can_win() {
         assert_eq!(got, is_elected.then_some((ServerState::Following, 3, 2)));
     }
 }
+
+#[test]
+fn a_vote_from_just_before_the_end_of_a_role_ends_the_isolation() {
+    let mut election = server_1();
+    tell(&mut election, 2, vote(ServerState::Looking, 1, 1));
+    tell(&mut election, 3, vote(ServerState::Looking, 1, 1));
+    election.handle(1, Input::LinkDown(ServerId(3)));
+    tell(&mut election, 2, vote(ServerState::Looking, 2, 2));
+    election.handle(1, Input::Stop);
+    election.handle(1, Input::LostContact);
+    election.handle(1, Input::Start { history_end: history_end(1, 6) });
+    assert_eq!(decided(&drain(&mut election)), None);
+    let for_one = Notification { zxid: Zxid(6), ..vote(ServerState::Looking, 1, 2) };
+    assert_eq!(decided(&tell(&mut election, 2, for_one)), Some((ServerState::Leading, 1, 2)));
+}

@@ -100,6 +100,7 @@ impl Parser<'_> {
                 Step::Cut(self.servers(others)?.into_iter().flat_map(both_ways).collect())
             }
             ["resend", way] => self.one_way(way).map(|(from, to)| Step::Resend(from, to))?,
+            ["reset", id] => Step::Reset(self.server(id)?),
             ["heal"] => Step::Heal,
             ["sick", id, kind] => {
                 let (_, gray) = Gray::ALL.iter().find(|(name, _)| name == kind)?;

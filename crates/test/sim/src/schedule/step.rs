@@ -35,6 +35,8 @@ pub(crate) enum Step {
     Cut(Vec<(ServerId, ServerId)>),
     /// `resend 1>3`: the last vote arrives again, as on a new connection.
     Resend(ServerId, ServerId),
+    /// `reset 3`: its quorum connections are closed.
+    Reset(ServerId),
     /// `heal`: everything passes again, also what waited.
     Heal,
     /// `sick 3 hung-disk`, or another of [`Gray::ALL`].

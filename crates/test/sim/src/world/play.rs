@@ -123,6 +123,11 @@ impl World {
                 self.network.votes.insert((*from, *to), vote.clone());
                 self.vote_arrives(*from, *to);
             }
+            Step::Reset(id) => {
+                for link in self.network.links_of(*id) {
+                    self.close_link(link);
+                }
+            }
             Step::Heal => {
                 let blocked: Vec<_> = self.network.blocked.iter().copied().collect();
                 self.heal(&blocked);

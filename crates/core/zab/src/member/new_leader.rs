@@ -1,0 +1,38 @@
+//! Ends the role of an elected leader that can no longer be established.
+
+use super::machine::Member;
+use crate::leader::{self, Leader};
+
+impl Member {
+    /// Steps down if a quorum follows another leader. A peer resends its last notification on a new
+    /// connection, so a restarted server can be elected by votes from before. It would wait for
+    /// followers until initLimit.
+    pub(super) fn yield_to_other_leader(&mut self, now_ms: i64) {
+        if self.leader().is_none_or(Leader::was_established) {
+            return;
+        }
+        let leader = self.peers.later_leader(&self.quorums, self.recovered.position.current);
+        if let Some(other) = leader.filter(|leader| *leader != self.me) {
+            self.stop_leading(now_ms, leader::Ended::OtherLeader(other));
+        }
+    }
+
+    /// Steps down if a quorum needs a voter that has begun a new election. That voter returns only
+    /// to a leader that a quorum follows already.
+    pub(super) fn yield_without_voters(&mut self, now_ms: i64) {
+        let Some(leader) = self.leader().filter(|leader| !leader.was_established()) else { return };
+        let election = &self.election;
+        let has_left = |voter| {
+            election.looks_again(voter)
+                && !election.joins_without_quorum(voter, self.me)
+                && !leader.is_connected(voter)
+        };
+        let may_follow =
+            |voter| leader.is_connected(voter) || election.is_up(voter) && !has_left(voter);
+        if !self.quorums.committed().is_quorum(may_follow)
+            && let Some(voter) = self.quorums.voters().into_iter().find(|voter| has_left(*voter))
+        {
+            self.stop_leading(now_ms, leader::Ended::DisloyalVoter(voter));
+        }
+    }
+}
