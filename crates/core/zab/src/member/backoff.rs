@@ -6,7 +6,7 @@
 use proto::ServerId;
 
 /// The first attempts have no backoff: the leader may have just started, or be about to stop.
-const IMMEDIATE_ATTEMPTS: u32 = 2;
+pub(super) const IMMEDIATE_ATTEMPTS: u32 = 2;
 const BACKOFF_MIN_MS: i64 = 50;
 const BACKOFF_MAX_MS: i64 = 2000;
 

@@ -66,6 +66,8 @@ pub struct Member {
     pub(super) health: HealthMonitor,
     pub(super) former: FormerMembers,
     backoff: Backoff,
+    /// How often [`Member::yield_without_voters`] has ended a role since a leader was last established.
+    pub(super) early_yields: u32,
     pub(super) repairs: Repairs,
     pub(super) verification: Verification,
     pub(super) logged_wait: Option<LoggedWait>,
@@ -119,6 +121,7 @@ impl Member {
             health: HealthMonitor::new(&settings.limits),
             former: FormerMembers::default(),
             backoff: Backoff::default(),
+            early_yields: 0,
             repairs: Repairs::default(),
             verification: Verification::default(),
             logged_wait: None,
@@ -507,6 +510,7 @@ impl Member {
                 self.peers.expire_votes();
                 self.logged_wait = None;
                 self.backoff = Backoff::default();
+                self.early_yields = 0;
                 self.election.handle(now_ms, election::Input::Established { epoch });
                 self.outputs.push_back(output);
             }

@@ -1,5 +1,6 @@
 //! Ends the role of an elected leader that can no longer be established.
 
+use super::backoff::IMMEDIATE_ATTEMPTS;
 use super::machine::Member;
 use crate::leader::{self, Leader};
 
@@ -21,6 +22,10 @@ impl Member {
     /// to a leader that a quorum follows already.
     pub(super) fn yield_without_voters(&mut self, now_ms: i64) {
         let Some(leader) = self.leader().filter(|leader| !leader.was_established()) else { return };
+        // A Java voter that can never join retries without a backoff, so the leader's timer sets the pace.
+        if self.early_yields >= IMMEDIATE_ATTEMPTS {
+            return;
+        }
         let election = &self.election;
         let has_left = |voter| {
             election.looks_again(voter)
@@ -32,6 +37,7 @@ impl Member {
         if !self.quorums.committed().is_quorum(may_follow)
             && let Some(voter) = self.quorums.voters().into_iter().find(|voter| has_left(*voter))
         {
+            self.early_yields += 1;
             self.stop_leading(now_ms, leader::Ended::DisloyalVoter(voter));
         }
     }
