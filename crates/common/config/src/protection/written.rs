@@ -119,8 +119,10 @@ fn implied(config: &Config) -> Vec<(&'static str, String)> {
         ("sslQuorumReloadCertFiles", tls.reload_cert_files.to_string()),
         ("oxkeeper.console", config.admin.console.mode.name().to_owned()),
     ];
-    let schemes = config.auth.enforced_schemes.iter();
-    implied.extend(schemes.map(|schemes| ("enforce.auth.schemes", schemes.join(","))));
+    if let Some(schemes) = &config.auth.enforced_schemes {
+        implied.push(("enforce.auth.schemes", schemes.join(",")));
+        implied.push(("sessionRequireClientSASLAuth", (schemes == &["sasl"]).to_string()));
+    }
     for (class, provider) in sections::PROVIDERS {
         if matches!(provider, AuthProvider::Ip | AuthProvider::Digest) {
             implied.push(("authProvider.*", class.to_owned()));

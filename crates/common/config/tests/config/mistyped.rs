@@ -254,4 +254,6 @@ fn the_spelling_of_apaches_guide_starts_only_if_its_scheme_is_enforced_anyway() 
     let error = Server::new().load(&lines).unwrap_err().to_string();
     assert!(error.contains("enforce.auth.schemes"), "{error}");
     Server::new().load(&format!("{lines}sessionRequireClientSASLAuth=true")).unwrap();
+    let enforced = "enforce.auth.enabled=true\nenforce.auth.schemes=sasl\nrequireSasl=true";
+    Server::new().load(&format!("{lines}{enforced}")).unwrap();
 }
