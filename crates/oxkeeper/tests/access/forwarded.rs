@@ -163,6 +163,9 @@ fn the_first_administrator_gets_in_where_clients_need_sasl() {
         format!("access init ops --data-dir {} --password-stdin < pw", site.data_dir().display());
     super::command::oxkeeper(&init).unwrap();
     assert_eq!([Login::Named, Login::Ordinary].map(status), [200, 401]);
+    for report in ["events", "top --once"] {
+        super::command::oxkeeper(&format!("{report} --auth digest:super:secret")).unwrap();
+    }
 }
 
 #[test]

@@ -294,8 +294,9 @@ impl Ensemble {
 
     /// Asks a server that gives no session by its HTTP routes.
     async fn or_without_session(&self, answer: Answer, question: &Question) -> Answer {
-        if answer.report.is_err()
-            && self.is_disconnected(&answer.address)
+        if let Err(why) = &answer.report
+            && (self.is_disconnected(&answer.address)
+                || *why == LoadError::LoginRequired.to_string())
             && let Some((admin, url)) = self.routes_of(&answer.address).await
         {
             return Source::AdminPort(admin, url).ask(answer.address, question).await;

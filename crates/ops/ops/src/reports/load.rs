@@ -23,6 +23,11 @@ pub enum LoadError {
          the exact reason"
     )]
     NotAdministrator,
+    #[error(
+        "it gives no session without the authentication that it requires, such as SASL; log in that \
+         way, or as the administrator of `oxkeeper access init`"
+    )]
+    LoginRequired,
     #[error("it has no accounting: Apache ZooKeeper or an older Oxkeeper")]
     Unsupported,
     #[error("it does not have this report: an older Oxkeeper")]
@@ -37,6 +42,7 @@ impl From<client::Error> for LoadError {
             ErrorCode::NoNode => LoadError::Unsupported,
             ErrorCode::BadArguments => LoadError::Outdated,
             ErrorCode::NoAuth => LoadError::NotAdministrator,
+            ErrorCode::SessionClosedRequireSaslAuth => LoadError::LoginRequired,
             _ => LoadError::Other(error.to_string()),
         }
     }
