@@ -256,10 +256,11 @@ impl Election {
 
     fn start(&mut self, now_ms: i64, history_end: Option<HistoryEnd>) {
         let buffered = self.buffered(now_ms);
-        // These votes end an isolation as new ones do. Otherwise this server would choose a voter
-        // that is about to choose it.
-        for &from in buffered.keys() {
-            self.heard_from(from);
+        // With votes of a quorum at hand, an isolated server would choose a voter that is about to
+        // choose it. They may be older than the fault, so the later check for isolation ignores them.
+        let has_voted = |voter| buffered.contains_key(&voter) && self.is_up(voter);
+        if self.quorums.is_quorum(|voter| voter == self.me || has_voted(voter)) {
+            self.connectivity.set_isolated(self.me, false);
         }
         let excluded = self.excluded(now_ms);
         // A peer may have sent the highest possible round. Java's counter wraps, too.
@@ -374,19 +375,15 @@ impl Election {
     fn update_connectivity(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
         let has_changed = self.connectivity.set_isolated(from, is_isolated);
-        if self.heard_from(from) {
+        self.connectivity.heard(from);
+        if self.connectivity.reaches_quorum(self.me, &self.quorums)
+            && self.connectivity.set_isolated(self.me, false)
+        {
             // The votes of the new round tell the others.
             self.restart(now_ms);
         } else if has_changed {
             self.apply_exclusions(now_ms);
         }
-    }
-
-    /// Returns whether that has ended this server's isolation.
-    fn heard_from(&mut self, server: ServerId) -> bool {
-        self.connectivity.heard(server);
-        self.connectivity.reaches_quorum(self.me, &self.quorums)
-            && self.connectivity.set_isolated(self.me, false)
     }
 
     /// Returns whether this server has just found itself isolated.

@@ -305,3 +305,21 @@ fn a_vote_from_just_before_the_end_of_a_role_ends_the_isolation() {
     let for_one = Notification { zxid: Zxid(6), ..vote(ServerState::Looking, 1, 2) };
     assert_eq!(decided(&tell(&mut election, 2, for_one)), Some((ServerState::Leading, 1, 2)));
 }
+
+#[test]
+fn votes_from_before_the_end_of_a_role_do_not_hide_a_later_isolation() {
+    let config = ConfigText::new("version=0");
+    let mut election = Election::new(ServerId(1), Settings::default(), voters(5), config);
+    let history_end = history_end(1, 5);
+    election.handle(0, Input::Appointed { leader: ServerId(5), history_end: history_end.unwrap() });
+    for from in [3, 4] {
+        tell(&mut election, from, vote(ServerState::Looking, 5, 0));
+    }
+    election.handle(1, Input::Stop);
+    election.handle(1, Input::Start { history_end });
+    election.handle(401, Input::Timeout);
+    drain(&mut election);
+    let notification = vote(ServerState::Leading, 2, 9);
+    election.handle(402, Input::Notification { from: ServerId(2), notification });
+    assert_eq!(decided(&drain(&mut election)), Some((ServerState::Following, 2, 9)));
+}
