@@ -332,6 +332,9 @@ fn inject(ensemble: &mut Ensemble, fault: Fault, leader: MyId, rng: &mut Rng) ->
             ensemble.starve(id);
             thread::sleep(gray);
             ensemble.feed(id);
+            // It keeps its role, but refuses clients until it has run normally for a while.
+            ensemble
+                .wait_until("the starved server takes clients", |all| all.client(id).is_ok())?;
         }
         Fault::SmallMtuLeader | Fault::SmallMtuOther => {
             let id = if fault == Fault::SmallMtuLeader { leader } else { other };
