@@ -18,25 +18,14 @@ impl<'a> Paths<'a> {
     /// The path of a node other than the root.
     pub fn get(&mut self, id: NodeId) -> &str {
         let node = &self.tree.arena[id.0];
-        self.go_to_parent(node.parent);
+        if node.parent != self.parent {
+            self.path.clear();
+            self.tree.push_path(node.parent, &mut self.path);
+            (self.parent, self.parent_len) = (node.parent, self.path.len());
+        }
         self.path.truncate(self.parent_len);
         self.path.push('/');
         self.path.push_str(node.name_str());
         &self.path
-    }
-
-    /// The length of [`Paths::get`].
-    pub fn len_of(&mut self, id: NodeId) -> usize {
-        let node = &self.tree.arena[id.0];
-        self.go_to_parent(node.parent);
-        self.parent_len + 1 + node.name().len()
-    }
-
-    fn go_to_parent(&mut self, parent: u32) {
-        if parent != self.parent {
-            self.path.clear();
-            self.tree.push_path(parent, &mut self.path);
-            (self.parent, self.parent_len) = (parent, self.path.len());
-        }
     }
 }

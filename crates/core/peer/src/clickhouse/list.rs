@@ -11,9 +11,6 @@ use tree::{NodeId, Paths};
 
 use crate::read::{Read, WatchAccess};
 
-/// More than follows the names in a list without contents.
-const TRAILER_BYTES: usize = 128;
-
 impl Read<'_> {
     pub(super) fn list(
         &mut self,
@@ -115,12 +112,6 @@ impl Read<'_> {
         };
         out.put_count(Some(nodes.len()));
         let mut paths = Paths::new(self.tree);
-        if list.is_recursive {
-            // Writers wait meanwhile, and a buffer that doubles touches twice the memory.
-            let bytes: usize = nodes.iter().map(|id| 4 + paths.len_of(*id) - prefix_len).sum();
-            self.check_room_for(out, bytes)?;
-            out.reserve(bytes + TRAILER_BYTES);
-        }
         for id in nodes {
             let name = if list.is_recursive {
                 &paths.get(*id)[prefix_len..]

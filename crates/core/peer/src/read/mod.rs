@@ -350,12 +350,7 @@ impl<'a> Read<'a> {
     }
 
     pub(crate) fn check_reply_size(&self, out: &[u8]) -> Result<(), ErrorCode> {
-        self.check_room_for(out, 0)
-    }
-
-    /// Whether the reply may grow by `bytes`.
-    pub(crate) fn check_room_for(&self, out: &[u8], bytes: usize) -> Result<(), ErrorCode> {
-        let fits = self.sharing.reply_bytes(out) + bytes <= self.buffers(MULTI_REPLY_BUFFERS);
+        let fits = self.sharing.reply_bytes(out) <= self.buffers(MULTI_REPLY_BUFFERS);
         if fits { Ok(()) } else { Err(ErrorCode::MarshallingError) }
     }
 
