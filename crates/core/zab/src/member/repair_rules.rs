@@ -23,12 +23,14 @@ impl Member {
         {
             return quorum_is_other_ensemble(present, self.has_data(own), own_id, other_id);
         }
+        let is_looking = matches!(self.role, Role::Looking);
         match self.recovered.integrity {
             // Once it has chosen a leader, that leader's first promise is no sign of a past.
-            Integrity::New if matches!(self.role, Role::Looking) => {
-                self.new_server_meets_history(present, own)
+            Integrity::New if is_looking => self.new_server_meets_history(present, own),
+            // With a role but no id yet, it may be about to get that very data from its leader.
+            Integrity::Intact if !is_recovered && (own_id.is_some() || is_looking) => {
+                self.empty_ensemble_meets_data(present, own)
             }
-            Integrity::Intact if own_id.is_some() => self.empty_ensemble_meets_data(present, own),
             _ => None,
         }
     }

@@ -46,6 +46,11 @@ impl Report {
         self.integrity() == Integrity::Intact
     }
 
+    /// Whether the voter has a usable history, but has not been in this ensemble with it.
+    fn is_newcomer(&self) -> bool {
+        matches!(self.integrity(), Integrity::New | Integrity::Joining)
+    }
+
     /// Whether the voter has ever had a node, or may have.
     pub(super) fn has_data(&self) -> bool {
         self.status
@@ -292,6 +297,14 @@ impl<'a> Present<'a> {
             self.quorums.may_lead(candidate).then_some((history_end, report.is_intact(), candidate))
         });
         let (best, _, candidate) = histories.max()?;
+        // Sessions have later zxids than data from outside, and would replace it. Their server gives
+        // way once it has the same reports: see `empty_ensemble_meets_data`.
+        let brings_data = |(server, report): (ServerId, &Report)| {
+            report.is_newcomer() && report.has_data() && self.quorums.may_lead(server)
+        };
+        if !self.get(candidate).is_none_or(Report::has_data) && self.iter().any(brings_data) {
+            return None;
+        }
         // An old vote for a history that is lost since then hides what its sender has.
         let of_candidate = self.get(candidate).filter(|report| report.status.is_some());
         if of_candidate.is_some_and(|report| report.history(candidate) < Some((candidate, best))) {

@@ -1,6 +1,6 @@
 //! The servers, and the fixed order in which disks, messages and timers run between two actions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use membership::View;
 use zab::member::{Input, Settings};
@@ -106,11 +106,38 @@ impl Ensemble {
         count == 0
     }
 
+    /// Runs for some time, during which the notifications from one server to another are delayed.
+    pub fn run_with_slow_link(&mut self, link: (Id, Id), ms: i64) {
+        let until_ms = self.env.now_ms + ms;
+        let is_delayed = |message: &Message| {
+            (message.from, message.to) == link
+                && matches!(message.input, Input::Notification { .. })
+        };
+        let mut delayed = VecDeque::new();
+        loop {
+            let (mut late, others) = self.env.network.queue.drain(..).partition(is_delayed);
+            self.env.network.queue = others;
+            delayed.append(&mut late);
+            if self.env.now_ms >= until_ms {
+                return self.env.network.queue.append(&mut delayed);
+            }
+            self.step(until_ms);
+        }
+    }
+
+    /// Runs for some time, whether or not the servers are at rest then.
+    pub fn run(&mut self, ms: i64) {
+        let until_ms = self.env.now_ms + ms;
+        while self.env.now_ms < until_ms {
+            self.step(until_ms);
+        }
+    }
+
     fn next_disk(&self) -> Option<Id> {
         self.running.iter().find(|(_, server)| server.has_disk_job()).map(|(id, _)| *id)
     }
 
-    fn is_busy(&self) -> bool {
+    pub fn is_busy(&self) -> bool {
         self.next_disk().is_some() || !self.env.network.queue.is_empty()
     }
 

@@ -4,7 +4,7 @@ use super::actions::Action::{self, *};
 use super::actions::Fault::*;
 use super::actions::Origin::{Session, Writes};
 use super::actions::World;
-use super::ensemble::VOTERS;
+use super::ensemble::{Ensemble, VOTERS};
 use super::tree::Corruption::*;
 use super::tree::Values;
 use crate::network::Id;
@@ -79,4 +79,61 @@ fn a_first_write_that_is_truncated_does_not_outweigh_foreign_data() {
     let fault = Inject(1, Foreign(1));
     let trace = [WriteOnlyTo(2), fault, Start(1), Disconnect(1), Start(2), Reconnect(1)];
     assert_eq!(served(&replay(World::unused(), &trace)).len(), VOTERS.len());
+}
+
+/// Starts `id`, which has the only value. The others must take it, whichever link is slow.
+fn assert_data_is_taken(world: &World, id: Id, slow_after_ms: i64) {
+    let links = VOTERS.into_iter().flat_map(|from| VOTERS.map(|to| (from, to)));
+    for link in links.filter(|(from, to)| from != to) {
+        let mut world = world.clone();
+        world.ensemble.start(id);
+        world.ensemble.run(slow_after_ms);
+        world.ensemble.run_with_slow_link(link, 1000);
+        let result = world.ensemble.settle(Ensemble::check_at_rest);
+        let expected = (Ok(()), Vec::from(VOTERS.map(|id| (id, 0b1))));
+        let case = format!("server {id}, link {link:?} is slow after {slow_after_ms} ms");
+        assert_eq!((result, served(&world)), expected, "{case}");
+    }
+}
+
+/// Each step of the first start of the empty servers 2 and 3. Server 1 has data, and is stopped.
+fn steps_of_a_first_start() -> Vec<World> {
+    let mut world = World::standalone([Writes(1), Writes(0), Writes(0)]);
+    world.ensemble.start(2);
+    world.ensemble.start(3);
+    let mut steps = Vec::new();
+    while world.ensemble.is_busy() || served(&world).len() < 2 {
+        if world.ensemble.is_busy() {
+            steps.push(world.clone());
+        }
+        world.ensemble.run(1);
+    }
+    steps
+}
+
+#[test]
+fn sessions_do_not_outvote_data_while_a_link_is_slow() {
+    for id in VOTERS {
+        for fault in [WipeAndStandalone, Foreign(1)] {
+            let world = replay(World::unused(), &[Inject(id, fault)]);
+            (0..40).for_each(|after_ms| assert_data_is_taken(&world, id, after_ms));
+        }
+    }
+}
+
+#[test]
+fn a_first_leader_does_not_outvote_data_while_a_link_is_slow() {
+    for world in steps_of_a_first_start() {
+        (0..40).step_by(5).for_each(|after_ms| assert_data_is_taken(&world, 1, after_ms));
+    }
+}
+
+#[test]
+fn a_member_that_crashed_during_the_first_start_gives_way_to_data() {
+    for world in steps_of_a_first_start() {
+        for id in [2, 3] {
+            let world = replay(world.clone(), &[Crash(id), Start(1), Start(id)]);
+            assert_eq!(served(&world), VOTERS.map(|id| (id, 0b1)), "server {id} crashed");
+        }
+    }
 }
