@@ -10,6 +10,7 @@ use super::comparison::Comparison;
 use super::digests::Verification;
 use super::machine::{Member, Role};
 use super::participation::waiting;
+use super::repair_rules::superseded_by;
 use super::voter_status::Report;
 use super::{Notice, Output};
 use crate::disk::DiskCommand;
@@ -72,7 +73,10 @@ impl Member {
         let has_intact_quorum = present.has_intact_quorum();
         let has_oracle = self.election.oracle().is_configured();
         let best = present.chosen_history().or_else(|| present.best_history(has_oracle));
-        let best = best.filter(|(_, end)| !self.predates_recovery(*end));
+        // A superseded server is about to give up its history. Elected first, it would erase the data.
+        let best = best.filter(|(candidate, end)| {
+            !self.predates_recovery(*end) && superseded_by(&present, *candidate).is_none()
+        });
         // Java does not answer a request for its status, so it counts while it is connected.
         let is_intact = |voter| {
             present.get(voter).is_some_and(Report::is_intact)

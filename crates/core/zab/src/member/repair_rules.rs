@@ -4,7 +4,7 @@
 //! No rule deletes anything. The member abstains until it has a leader's history, and the files of
 //! a damaged one are set aside before that replaces them.
 
-use proto::Zxid;
+use proto::{ServerId, Zxid};
 
 use super::machine::{Member, Role};
 use super::voter_status::{Present, Report};
@@ -23,16 +23,14 @@ impl Member {
         {
             return quorum_is_other_ensemble(present, self.has_data(own), own_id, other_id);
         }
-        let is_looking = matches!(self.role, Role::Looking);
-        match self.recovered.integrity {
-            // Once it has chosen a leader, that leader's first promise is no sign of a past.
-            Integrity::New if is_looking => self.new_server_meets_history(present, own),
-            // With a role but no id yet, it may be about to get that very data from its leader.
-            Integrity::Intact if !is_recovered && (own_id.is_some() || is_looking) => {
-                self.empty_ensemble_meets_data(present, own)
-            }
-            _ => None,
+        if let Some(server) = superseded_by(present, self.me) {
+            return Some(Cause::Superseded(server));
         }
+        // Once it has chosen a leader, that leader's first promise is no sign of a past.
+        if self.recovered.integrity == Integrity::New && matches!(self.role, Role::Looking) {
+            return self.new_server_meets_history(present, own);
+        }
+        None
     }
 
     /// A server that is empty, copied or restored finds that the ensemble has run before.
@@ -41,39 +39,16 @@ impl Member {
     /// wiped, and that vote could elect a leader without the writes that it once acknowledged. Its
     /// own history stays usable, and still competes for the best one.
     fn new_server_meets_history(&self, present: &Present<'_>, own: HistoryEnd) -> Option<Cause> {
-        let (server, _) = present
-            .iter()
-            .find(|(server, report)| *server != self.me && report.shows_history_to(own))?;
+        let own_report = present.get(self.me)?;
+        let (server, _) = present.iter().find(|(server, report)| {
+            *server != self.me
+                && (report.shows_history_to(own) || report.outranks_data_of(own_report))
+        })?;
         Some(Cause::MetHistory(server))
     }
 
-    /// An ensemble that has never had a node meets a voter that brings data, such as a restored backup.
-    ///
-    /// No acknowledged write is lost: this server has logged nothing but sessions,
-    /// and a server that has more never applies this rule. It gives up its ensemble id, but not
-    /// the epoch that it has accepted, so no earlier leader can commit with its help.
-    fn empty_ensemble_meets_data(&self, present: &Present<'_>, own: HistoryEnd) -> Option<Cause> {
-        // An empty history may also be one that lags behind, even in a server that still has its role.
-        let is_ahead = |(_, report): (_, &Report)| {
-            report.is_intact() && report.has_data() && !self.brings_data(report)
-        };
-        // Every quorum has a server with each acknowledged write.
-        let is_unused = |report: &Report| {
-            report.is_intact() && !report.has_data() && report.ensemble() == self.own_ensemble()
-        };
-        let have_enough_answered = present.is_quorum(is_unused) || present.absent().is_empty();
-        let is_nobody_ahead = have_enough_answered && !present.iter().any(is_ahead);
-        if self.has_data(own) || !is_nobody_ahead {
-            return None;
-        }
-        let (server, _) = present
-            .iter()
-            .find(|(server, report)| *server != self.me && self.brings_data(report))?;
-        Some(Cause::Superseded(server))
-    }
-
     /// Whether this voter brings data to a leader without any, and so must not follow it. That leader
-    /// applies `empty_ensemble_meets_data` only once it is established, and would erase the data first.
+    /// may not have found yet that it is superseded, and would erase the data first.
     pub(super) fn supersedes(&self, report: &Report) -> bool {
         report.state == ServerState::Leading
             && !report.has_data()
@@ -82,28 +57,49 @@ impl Member {
             && self.quorums.is_voter(self.me)
     }
 
-    /// Whether `empty_ensemble_meets_data` may apply once the other voters have answered.
+    /// Whether this server may be superseded once the other voters have answered.
     pub(super) fn is_offered_data(&self, report: &Report) -> bool {
         self.verification.digests.unused_upto.is_some()
             && self.recovered.integrity == Integrity::Intact
-            && self.brings_data(report)
-    }
-
-    /// Whether a voter has transactions that did not come from this server's ensemble.
-    fn brings_data(&self, report: &Report) -> bool {
-        let Some(status) = &report.status else { return false };
-        let is_outsider = match status.integrity {
-            Integrity::Intact => EnsembleId::conflict(status.ensemble, self.own_ensemble()),
-            Integrity::New | Integrity::Joining => report.state == ServerState::Looking,
-            Integrity::Uninitialized | Integrity::Damaged { .. } => false,
-        };
-        is_outsider && report.has_data()
+            && report.brings_data_to(self.own_ensemble())
     }
 
     /// Whether this server's history, which ends at `own`, has more than sessions.
     pub(super) fn has_data(&self, own: HistoryEnd) -> bool {
         own.zxid > Zxid::ZERO && self.verification.digests.unused_upto != Some(own.zxid)
     }
+}
+
+/// The voter to which `server` gives way: an ensemble that has never had a node meets data, such as
+/// a restored backup. It goes by the reports alone, so that the other voters reach the same result.
+///
+/// No acknowledged write is lost: `server` has logged nothing but sessions, and no member has more.
+/// It gives up its ensemble id, but not the epoch that it has accepted, so no earlier leader can
+/// commit with its help.
+pub(super) fn superseded_by(present: &Present<'_>, server: ServerId) -> Option<ServerId> {
+    let own = present.get(server)?;
+    let ensemble = own.ensemble();
+    if own.has_data() || !own.integrity().has_usable_history() || Recovery::of(ensemble).is_some() {
+        return None;
+    }
+    // An empty history may also be one that lags behind, even in a server that still has its role.
+    let is_ahead = |(_, report): (_, &Report)| {
+        report.is_intact() && report.has_data() && !report.brings_data_to(ensemble)
+    };
+    // Every quorum has a server with each acknowledged write.
+    let is_unused =
+        |report: &Report| report.is_intact() && !report.has_data() && report.ensemble() == ensemble;
+    let have_enough_answered = present.is_quorum(is_unused) || present.absent().is_empty();
+    if !have_enough_answered || present.iter().any(is_ahead) {
+        return None;
+    }
+    // Any other server can simply vote for the data.
+    let is_member = own.is_intact() && EnsembleId::confirmed(ensemble).is_some();
+    let is_in_the_way = |report| is_member || own.outranks_data_of(report);
+    let (other, _) = present.iter().find(|(other, report)| {
+        present.may_lead(*other) && report.brings_data_to(ensemble) && is_in_the_way(report)
+    })?;
+    Some(other)
 }
 
 /// A quorum has confirmed another ensemble id: this data directory is from elsewhere.

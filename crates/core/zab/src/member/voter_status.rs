@@ -46,11 +46,6 @@ impl Report {
         self.integrity() == Integrity::Intact
     }
 
-    /// Whether the voter has a usable history, but has not been in this ensemble with it.
-    fn is_newcomer(&self) -> bool {
-        matches!(self.integrity(), Integrity::New | Integrity::Joining)
-    }
-
     /// Whether the voter has ever had a node, or may have.
     pub(super) fn has_data(&self) -> bool {
         self.status
@@ -85,6 +80,23 @@ impl Report {
             }
             None => self.vote,
         }
+    }
+
+    /// Whether the voter has no data, and yet has a later history than `other`, which has some.
+    pub(super) fn outranks_data_of(&self, other: &Report) -> bool {
+        let end = |report: &Report| report.status.as_ref().map(|status| status.history_end);
+        !self.has_data() && other.has_data() && end(self) > end(other)
+    }
+
+    /// Whether the voter has data that did not come from the ensemble with this id.
+    pub(super) fn brings_data_to(&self, ensemble: Option<EnsembleId>) -> bool {
+        let Some(status) = &self.status else { return false };
+        let is_outsider = match status.integrity {
+            Integrity::Intact => EnsembleId::conflict(status.ensemble, ensemble),
+            Integrity::New | Integrity::Joining => self.state == ServerState::Looking,
+            Integrity::Uninitialized | Integrity::Damaged { .. } => false,
+        };
+        is_outsider && self.has_data()
     }
 
     /// Whether the report shows a new server, whose history ends at `own`, that an ensemble has
@@ -237,6 +249,10 @@ impl<'a> Present<'a> {
         self.quorums.committed().is_quorum(has)
     }
 
+    pub(super) fn may_lead(&self, server: ServerId) -> bool {
+        self.quorums.may_lead(server)
+    }
+
     /// Whether the intact voters can elect a leader without help.
     pub(super) fn has_intact_quorum(&self) -> bool {
         let intact_in = |id, report: &Report| {
@@ -297,14 +313,6 @@ impl<'a> Present<'a> {
             self.quorums.may_lead(candidate).then_some((history_end, report.is_intact(), candidate))
         });
         let (best, _, candidate) = histories.max()?;
-        // Sessions have later zxids than data from outside, and would replace it. Their server gives
-        // way once it has the same reports: see `empty_ensemble_meets_data`.
-        let brings_data = |(server, report): (ServerId, &Report)| {
-            report.is_newcomer() && report.has_data() && self.quorums.may_lead(server)
-        };
-        if !self.get(candidate).is_none_or(Report::has_data) && self.iter().any(brings_data) {
-            return None;
-        }
         // An old vote for a history that is lost since then hides what its sender has.
         let of_candidate = self.get(candidate).filter(|report| report.status.is_some());
         if of_candidate.is_some_and(|report| report.history(candidate) < Some((candidate, best))) {

@@ -137,3 +137,37 @@ fn a_member_that_crashed_during_the_first_start_gives_way_to_data() {
         }
     }
 }
+
+#[test]
+fn copies_that_have_only_sessions_give_way_to_data() {
+    let orders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
+    for copies in [&[2][..], &[3], &[2, 3]] {
+        for order in orders {
+            let mut world = replay(World::unused(), &[CrashAll, Inject(1, WipeAndStandalone)]);
+            for id in copies {
+                let disk = world.ensemble.stopped.get_mut(id).unwrap();
+                *disk = disk.copy();
+            }
+            for id in order {
+                world.ensemble.start(id);
+                world.ensemble.run(3000);
+            }
+            let result = world.ensemble.settle(Ensemble::check_at_rest);
+            let expected = (Ok(()), Vec::from(VOTERS.map(|id| (id, 0b1))));
+            assert_eq!((result, served(&world)), expected, "copies {copies:?}, order {order:?}");
+        }
+    }
+}
+
+#[test]
+fn a_member_that_crashed_while_it_got_the_sessions_gives_way_to_data() {
+    for jobs in 1..9 {
+        let crash = [Inject(2, Wipe), Interrupt { starts: 2, jobs, victim: 2 }];
+        let mut world = replay(replay(World::unused(), &crash), &[Inject(1, WipeAndStandalone)]);
+        if world.ensemble.stopped.contains_key(&2) {
+            world.ensemble.start(2);
+        }
+        let world = replay(world, &[Start(1)]);
+        assert_eq!(served(&world), VOTERS.map(|id| (id, 0b1)), "after {jobs} disk jobs");
+    }
+}
