@@ -54,7 +54,7 @@ impl Member {
             && !report.has_data()
             && matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
             && self.has_data(self.recovered.position.history_end())
-            && self.quorums.is_voter(self.me)
+            && self.quorums.may_lead(self.me)
     }
 
     /// Whether this server may be superseded once the other voters have answered.
@@ -93,9 +93,11 @@ pub(super) fn superseded_by(present: &Present<'_>, server: ServerId) -> Option<S
     if !have_enough_answered || present.iter().any(is_ahead) {
         return None;
     }
-    // Any other server can simply vote for the data.
+    // A server that is no member is in the way only if it would win the election. In earlier
+    // releases it never gives way, and needs the votes of the others to become a member first.
     let is_member = own.is_intact() && EnsembleId::confirmed(ensemble).is_some();
-    let is_in_the_way = |report| is_member || own.outranks_data_of(report);
+    let is_mixed = present.iter().any(|(_, report)| report.is_of_earlier_release());
+    let is_in_the_way = |report| is_member || (!is_mixed && own.outranks_data_of(report));
     let (other, _) = present.iter().find(|(other, report)| {
         present.may_lead(*other) && report.brings_data_to(ensemble) && is_in_the_way(report)
     })?;

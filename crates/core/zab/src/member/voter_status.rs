@@ -82,6 +82,11 @@ impl Report {
         }
     }
 
+    /// Whether the voter runs 0.2.0 or earlier, whose status ends before `supports_forwarding`.
+    pub(super) fn is_of_earlier_release(&self) -> bool {
+        self.status.as_ref().is_some_and(|status| !status.supports_forwarding)
+    }
+
     /// Whether the voter has no data, and yet has a later history than `other`, which has some.
     pub(super) fn outranks_data_of(&self, other: &Report) -> bool {
         let end = |report: &Report| report.status.as_ref().map(|status| status.history_end);

@@ -1,10 +1,13 @@
 //! A former standalone server meets two empty ones that have just elected a leader.
 
+use membership::Configuration;
+use membership::quorum::Quorums;
 use proto::{ServerId, Zxid};
 use zab::ServerState::{self, Following, Leading, Looking};
+use zab::disk::DiskCommand;
 use zab::election::HistoryEnd;
 use zab::integrity::{EnsembleId, Integrity};
-use zab::member::{Digests, Input, Member, Recovered, Settings};
+use zab::member::{Digests, Input, Member, Output, Recovered, Settings};
 use zab::wire::{ConfigText, Notification, Status};
 
 use super::{Upto, position, three_voters};
@@ -25,8 +28,12 @@ fn report(from: i64, state: ServerState, status: Status) -> Input {
 }
 
 fn state_after_meeting(own: Zxid, theirs: Zxid) -> ServerState {
+    state_after_meeting_among(three_voters(), own, theirs)
+}
+
+fn state_after_meeting_among(quorums: Quorums, own: Zxid, theirs: Zxid) -> ServerState {
     let config = ConfigText::new("version=0");
-    let mut member = Member::new(ServerId(1), Settings::default(), three_voters(), config);
+    let mut member = Member::new(ServerId(1), Settings::default(), quorums, config);
     let integrity = Integrity::New;
     let recovered = Recovered { position: position(0, 0, own), integrity, ..Recovered::default() };
     member.handle(0, Input::Drained(recovered), &Upto(own));
@@ -68,5 +75,37 @@ fn an_unused_member_gives_way_only_on_reports_from_after_the_offer() {
         assert!(member.learner().is_some());
         member.handle(0, report(3, Leading, status(is_leader_unused)), &Upto(session));
         assert_eq!(member.learner().is_none(), is_leader_unused);
+    }
+}
+
+#[test]
+fn a_member_with_data_that_cannot_lead_follows_an_empty_leader() {
+    let list =
+        "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\ngroup.1=1:2:3\nweight.1=0\nversion=0";
+    let list = Configuration::read(&ConfigText::new(list)).unwrap();
+    let quorums = Quorums::new(list.verifier().clone());
+    assert_eq!(state_after_meeting_among(quorums, Zxid(2), Zxid::ZERO), Following);
+}
+
+#[test]
+fn a_server_without_an_ensemble_id_keeps_its_vote_for_an_earlier_release() {
+    for is_current in [false, true] {
+        let config = ConfigText::new("version=0");
+        let mut member = Member::new(ServerId(1), Settings::default(), three_voters(), config);
+        let status = |integrity, peer_epoch, zxid, supports_forwarding| {
+            let history_end = HistoryEnd { peer_epoch, zxid };
+            Status { integrity, history_end, supports_forwarding, ..Status::default() }
+        };
+        let position = position(1, 1, Zxid::ZERO);
+        for input in [
+            Input::Drained(Recovered { position, ..Recovered::default() }),
+            report(2, Looking, status(Integrity::Joining, 0, Zxid(2), true)),
+            report(3, Looking, status(Integrity::Intact, 1, Zxid::ZERO, is_current)),
+        ] {
+            member.handle(0, input, &Upto(Zxid::ZERO));
+        }
+        let gives_way = std::iter::from_fn(|| member.poll_output())
+            .any(|output| matches!(output, Output::Disk(DiskCommand::BeginRepair(_))));
+        assert_eq!(gives_way, is_current);
     }
 }
