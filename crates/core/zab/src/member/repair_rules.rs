@@ -93,11 +93,15 @@ pub(super) fn superseded_by(present: &Present<'_>, server: ServerId) -> Option<S
     if !have_enough_answered || present.iter().any(is_ahead) {
         return None;
     }
-    // A server that is no member is in the way only if it would win the election. In earlier
-    // releases it never gives way, and needs the votes of the others to become a member first.
-    let is_member = own.is_intact() && EnsembleId::confirmed(ensemble).is_some();
-    let is_mixed = present.iter().any(|(_, report)| report.is_of_earlier_release());
-    let is_in_the_way = |report| is_member || (!is_mixed && own.outranks_data_of(report));
+    // A voter of an earlier release gives way only as a member. To become one, it needs the votes
+    // of the other servers that outrank the data.
+    let do_all_give_way = |data| {
+        let mut ahead = present.iter().filter(|(_, report)| report.outranks_data_of(data));
+        ahead.all(|(_, report)| report.is_member() || !report.is_of_earlier_release())
+    };
+    // A member would go on without the data. Any other server matters only if it can win an election.
+    let is_in_the_way =
+        |data| own.is_member() || (own.outranks_data_of(data) && do_all_give_way(data));
     let (other, _) = present.iter().find(|(other, report)| {
         present.may_lead(*other) && report.brings_data_to(ensemble) && is_in_the_way(report)
     })?;

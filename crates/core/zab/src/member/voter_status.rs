@@ -82,7 +82,12 @@ impl Report {
         }
     }
 
-    /// Whether the voter runs 0.2.0 or earlier, whose status ends before `supports_forwarding`.
+    /// Whether the voter is intact, and has the confirmed id of an ensemble.
+    pub(super) fn is_member(&self) -> bool {
+        self.is_intact() && EnsembleId::confirmed(self.ensemble()).is_some()
+    }
+
+    /// Whether the voter sends the shorter status of 0.2.0 or an earlier release.
     pub(super) fn is_of_earlier_release(&self) -> bool {
         self.status.as_ref().is_some_and(|status| !status.supports_forwarding)
     }

@@ -87,25 +87,35 @@ fn a_member_with_data_that_cannot_lead_follows_an_empty_leader() {
     assert_eq!(state_after_meeting_among(quorums, Zxid(2), Zxid::ZERO), Following);
 }
 
-#[test]
-fn a_server_without_an_ensemble_id_keeps_its_vote_for_an_earlier_release() {
-    for is_current in [false, true] {
-        let config = ConfigText::new("version=0");
-        let mut member = Member::new(ServerId(1), Settings::default(), three_voters(), config);
-        let status = |integrity, peer_epoch, zxid, supports_forwarding| {
-            let history_end = HistoryEnd { peer_epoch, zxid };
-            Status { integrity, history_end, supports_forwarding, ..Status::default() }
-        };
-        let position = position(1, 1, Zxid::ZERO);
-        for input in [
-            Input::Drained(Recovered { position, ..Recovered::default() }),
-            report(2, Looking, status(Integrity::Joining, 0, Zxid(2), true)),
-            report(3, Looking, status(Integrity::Intact, 1, Zxid::ZERO, is_current)),
-        ] {
-            member.handle(0, input, &Upto(Zxid::ZERO));
-        }
-        let gives_way = std::iter::from_fn(|| member.poll_output())
-            .any(|output| matches!(output, Output::Disk(DiskCommand::BeginRepair(_))));
-        assert_eq!(gives_way, is_current);
+/// Whether a server without data and without an ensemble id gives way to a newcomer with data.
+fn gives_way_beside(third: Status) -> bool {
+    let config = ConfigText::new("version=0");
+    let mut member = Member::new(ServerId(1), Settings::default(), three_voters(), config);
+    let newcomer = Status {
+        integrity: Integrity::Joining,
+        history_end: HistoryEnd { peer_epoch: 0, zxid: Zxid(2) },
+        supports_forwarding: true,
+        ..Status::default()
+    };
+    let position = position(1, 1, Zxid::ZERO);
+    for input in [
+        Input::Drained(Recovered { position, ..Recovered::default() }),
+        report(2, Looking, newcomer),
+        report(3, Looking, third),
+    ] {
+        member.handle(0, input, &Upto(Zxid::ZERO));
     }
+    std::iter::from_fn(|| member.poll_output())
+        .any(|output| matches!(output, Output::Disk(DiskCommand::BeginRepair(_))))
+}
+
+#[test]
+fn a_server_keeps_its_vote_only_for_an_earlier_release_that_needs_it() {
+    let history_end = HistoryEnd { peer_epoch: 1, zxid: Zxid::ZERO };
+    let earlier = Status { history_end, ..Status::default() };
+    let ensemble = Some(EnsembleId { value: 7, is_confirmed: true });
+    assert!(!gives_way_beside(earlier.clone()));
+    assert!(gives_way_beside(Status { ensemble, ..earlier.clone() }));
+    assert!(gives_way_beside(Status { supports_forwarding: true, ..earlier }));
+    assert!(gives_way_beside(Status { integrity: Integrity::Joining, ..Status::default() }));
 }
