@@ -65,6 +65,11 @@ impl<T> Channel<T> {
     pub(crate) fn stall(&mut self, ms: i64) {
         self.busy_until_ms += ms;
     }
+
+    /// Nothing that is sent from now on arrives before `at_ms`.
+    pub(crate) fn stall_until(&mut self, at_ms: i64) {
+        self.busy_until_ms = self.busy_until_ms.max(at_ms);
+    }
 }
 
 /// The partitions and the messages in flight.

@@ -188,7 +188,20 @@ impl World {
             let packet = message.to_packet();
             self.note(format_args!("{id} to its leader: {} {}", packet.kind, packet.zxid));
         }
+        if matches!(message, FromLearner::Ack { .. }) {
+            self.delay_ack(link);
+        }
         self.send(link, 0, Message::Packet(message.to_packet()));
+    }
+
+    /// A client may get an answer from a follower long before the leader has that follower's ACK.
+    fn delay_ack(&mut self, link: u64) {
+        if self.faulty && self.knobs.late_acks && self.rng.chance(500) {
+            let until_ms = self.now_ms + self.knobs.disk_max_ms;
+            if let Some(open) = self.network.links.get_mut(&link) {
+                open.channels[0].stall_until(until_ms);
+            }
+        }
     }
 
     fn send(&mut self, link: u64, channel: usize, message: Message) {

@@ -172,6 +172,7 @@ impl World {
         knobs.strict_reads = knobs.linearizable_reads.clone();
         knobs.keep_clients = more.chance(900);
         knobs.reuses_xids = more.chance(500);
+        knobs.late_acks = knobs.linearizable_reads == LinearizableReads::All && more.chance(700);
         World::with(seed, rng, knobs, keep_trace)
     }
 
