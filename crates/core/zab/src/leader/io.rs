@@ -247,6 +247,9 @@ pub enum Ended {
     /// This server no longer trusts its history.
     #[error("its data has to be resynchronized from another server")]
     NeedsRepair,
+    /// The next leader assigns the ensemble id without which a voter cannot give way to data.
+    #[error("a server brings data, and the ensemble needs an id before it can give way")]
+    NeedsEnsembleId,
     /// The counter of the epoch is used up.
     #[error("zxid lower 32 bits have rolled over, forcing re-election")]
     ZxidRollover,

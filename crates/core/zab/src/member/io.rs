@@ -139,6 +139,11 @@ pub enum Notice {
         /// The voters whose data is of another ensemble than this server's, or than each other's.
         foreign: Vec<ServerId>,
     },
+    /// This server does not follow a leader that has no data and has not given way.
+    KeepsData {
+        /// That leader.
+        leader: ServerId,
+    },
     /// All voters are present, so this server votes for the best history although it is not intact.
     Supports {
         /// The server with the best history.

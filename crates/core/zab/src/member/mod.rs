@@ -27,6 +27,7 @@ mod health;
 mod io;
 mod machine;
 mod new_leader;
+mod newcomer;
 mod observer_master;
 mod participation;
 mod pauses;

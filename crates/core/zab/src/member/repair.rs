@@ -9,15 +9,15 @@ use proto::ServerId;
 use super::comparison::Comparison;
 use super::digests::Verification;
 use super::machine::{Member, Role};
+use super::newcomer::superseded_by;
 use super::participation::waiting;
-use super::repair_rules::superseded_by;
 use super::voter_status::Report;
 use super::{Notice, Output};
 use crate::disk::DiskCommand;
 use crate::election::HistoryEnd;
 use crate::history::History;
 use crate::integrity::{Cause, Integrity, RepairReason};
-use crate::{leader, learner};
+use crate::{ServerState, leader, learner};
 
 /// What a member concludes from the servers that are present.
 struct Assessment {
@@ -28,6 +28,7 @@ struct Assessment {
     /// Set if the intact voters are too few, and all voters are present.
     best: Option<(ServerId, HistoryEnd)>,
     waiting: Option<Notice>,
+    needs_id: bool,
 }
 
 impl Member {
@@ -59,6 +60,9 @@ impl Member {
         if let Some(cause) = cause {
             return self.begin_repair(now_ms, cause, history);
         }
+        if assessment.needs_id {
+            return self.stop_leading(now_ms, leader::Ended::NeedsEnsembleId);
+        }
         if matches!(self.role, Role::Looking) {
             self.participate(now_ms, best);
             self.log_wait_reason(now_ms, assessment.waiting);
@@ -75,8 +79,18 @@ impl Member {
         let best = present.chosen_history().or_else(|| present.best_history(has_oracle));
         // A superseded server is about to give up its history. Elected first, it would erase the data.
         let best = best.filter(|(candidate, end)| {
-            !self.predates_recovery(*end) && superseded_by(&present, *candidate).is_none()
+            !self.predates_recovery(*end)
+                && superseded_by(&present, *candidate).is_none()
+                && !present.get(*candidate).is_some_and(|report| self.keeps_data_from(report))
         });
+        let empty_leader = present.iter().find(|(_, report)| {
+            report.state == ServerState::Leading && self.keeps_data_from(report)
+        });
+        let waiting = match empty_leader {
+            Some((leader, _)) => Some(Notice::KeepsData { leader }),
+            None if !has_intact_quorum && best.is_none() => waiting(&present),
+            None => None,
+        };
         // Java does not answer a request for its status, so it counts while it is connected.
         let is_intact = |voter| {
             present.get(voter).is_some_and(Report::is_intact)
@@ -87,7 +101,8 @@ impl Member {
             comparison: Comparison::of(&self.verification.digests, self.own_ensemble(), &present),
             is_dispensable: quorums.is_quorum(|voter| voter != self.me && is_intact(voter)),
             best: best.filter(|_| !has_intact_quorum),
-            waiting: if !has_intact_quorum && best.is_none() { waiting(&present) } else { None },
+            waiting,
+            needs_id: self.needs_id_to_give_way(&present),
         }
     }
 

@@ -4,13 +4,14 @@
 //! No rule deletes anything. The member abstains until it has a leader's history, and the files of
 //! a damaged one are set aside before that replaces them.
 
-use proto::{ServerId, Zxid};
+use proto::Zxid;
 
 use super::machine::{Member, Role};
+use super::newcomer::superseded_by;
 use super::voter_status::{Present, Report};
+use crate::Recovery;
 use crate::election::HistoryEnd;
 use crate::integrity::{Cause, EnsembleId, Integrity};
-use crate::{Recovery, ServerState};
 
 impl Member {
     /// Applies the one rule that fits this server and the ensemble ids that are present.
@@ -40,72 +41,22 @@ impl Member {
     /// own history stays usable, and still competes for the best one.
     fn new_server_meets_history(&self, present: &Present<'_>, own: HistoryEnd) -> Option<Cause> {
         let own_report = present.get(self.me)?;
+        // The server with the data and the one without both abstain: either may run an earlier release.
+        let would_erase_data = |server, report: &Report| {
+            let is_offer = present.may_lead(server) && report.brings_data_to(self.own_ensemble());
+            report.outranks_data_of(own_report) || (is_offer && own_report.outranks_data_of(report))
+        };
         let (server, _) = present.iter().find(|(server, report)| {
             *server != self.me
-                && (report.shows_history_to(own) || report.outranks_data_of(own_report))
+                && (report.shows_history_to(own) || would_erase_data(*server, report))
         })?;
         Some(Cause::MetHistory(server))
-    }
-
-    /// Whether this voter brings data to a leader without any, and so must not follow it. That leader
-    /// may not have found yet that it is superseded, and would erase the data first.
-    pub(super) fn supersedes(&self, report: &Report) -> bool {
-        report.state == ServerState::Leading
-            && !report.has_data()
-            && matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
-            && self.has_data(self.recovered.position.history_end())
-            && self.quorums.may_lead(self.me)
-    }
-
-    /// Whether this server may be superseded once the other voters have answered.
-    pub(super) fn is_offered_data(&self, report: &Report) -> bool {
-        self.verification.digests.unused_upto.is_some()
-            && self.recovered.integrity == Integrity::Intact
-            && report.brings_data_to(self.own_ensemble())
     }
 
     /// Whether this server's history, which ends at `own`, has more than sessions.
     pub(super) fn has_data(&self, own: HistoryEnd) -> bool {
         own.zxid > Zxid::ZERO && self.verification.digests.unused_upto != Some(own.zxid)
     }
-}
-
-/// The voter to which `server` gives way: an ensemble that has never had a node meets data, such as
-/// a restored backup. It goes by the reports alone, so that the other voters reach the same result.
-///
-/// No acknowledged write is lost: `server` has logged nothing but sessions, and no member has more.
-/// It gives up its ensemble id, but not the epoch that it has accepted, so no earlier leader can
-/// commit with its help.
-pub(super) fn superseded_by(present: &Present<'_>, server: ServerId) -> Option<ServerId> {
-    let own = present.get(server)?;
-    let ensemble = own.ensemble();
-    if own.has_data() || !own.integrity().has_usable_history() || Recovery::of(ensemble).is_some() {
-        return None;
-    }
-    // An empty history may also be one that lags behind, even in a server that still has its role.
-    let is_ahead = |(_, report): (_, &Report)| {
-        report.is_intact() && report.has_data() && !report.brings_data_to(ensemble)
-    };
-    // Every quorum has a server with each acknowledged write.
-    let is_unused =
-        |report: &Report| report.is_intact() && !report.has_data() && report.ensemble() == ensemble;
-    let have_enough_answered = present.is_quorum(is_unused) || present.absent().is_empty();
-    if !have_enough_answered || present.iter().any(is_ahead) {
-        return None;
-    }
-    // A voter of an earlier release gives way only as a member. To become one, it needs the votes
-    // of the other servers that outrank the data.
-    let do_all_give_way = |data| {
-        let mut ahead = present.iter().filter(|(_, report)| report.outranks_data_of(data));
-        ahead.all(|(_, report)| report.is_member() || !report.is_of_earlier_release())
-    };
-    // A member would go on without the data. Any other server matters only if it can win an election.
-    let is_in_the_way =
-        |data| own.is_member() || (own.outranks_data_of(data) && do_all_give_way(data));
-    let (other, _) = present.iter().find(|(other, report)| {
-        present.may_lead(*other) && report.brings_data_to(ensemble) && is_in_the_way(report)
-    })?;
-    Some(other)
 }
 
 /// A quorum has confirmed another ensemble id: this data directory is from elsewhere.

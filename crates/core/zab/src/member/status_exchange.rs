@@ -45,7 +45,7 @@ impl Member {
         let is_foreign = |report: &Report| EnsembleId::conflict(report.ensemble(), ensemble);
         let is_ignored = self.is_barred(now_ms, from, &notification)
             || (self.repairs.is_paused(now_ms) && report.state != ServerState::Looking)
-            || self.supersedes(&report)
+            || self.is_vote_against_data(from, &report)
             || report.vote.is_some_and(|(_, end)| self.predates_recovery(end))
             || is_foreign(&report)
             || self.peers.last(notification.leader).is_some_and(is_foreign);

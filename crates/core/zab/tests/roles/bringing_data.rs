@@ -1,16 +1,19 @@
-//! A former standalone server meets two empty ones that have just elected a leader.
+//! A former standalone server brings data to servers that have none.
 
 use membership::Configuration;
-use membership::quorum::Quorums;
+use membership::quorum::{Quorums, Verifier};
 use proto::{ServerId, Zxid};
 use zab::ServerState::{self, Following, Leading, Looking};
-use zab::disk::DiskCommand;
+use zab::disk::{DiskCommand, Durable};
 use zab::election::HistoryEnd;
 use zab::integrity::{EnsembleId, Integrity};
-use zab::member::{Digests, Input, Member, Output, Recovered, Settings};
-use zab::wire::{ConfigText, Notification, Status};
+use zab::leader::{self, Ended, LearnerId};
+use zab::member::{Digests, Input, Member, Notice, Output, Recovered, Settings};
+use zab::wire::{ConfigText, FromLearner, Notification, Status};
+use zab::{Epoch, ZabState};
 
-use super::{Upto, position, three_voters};
+use super::leading::{ack, ack_epoch};
+use super::{Upto, info, position, three_voters};
 
 fn report(from: i64, state: ServerState, status: Status) -> Input {
     let notification = Notification {
@@ -118,4 +121,126 @@ fn a_server_keeps_its_vote_only_for_an_earlier_release_that_needs_it() {
     assert!(gives_way_beside(Status { ensemble, ..earlier.clone() }));
     assert!(gives_way_beside(Status { supports_forwarding: true, ..earlier }));
     assert!(gives_way_beside(Status { integrity: Integrity::Joining, ..Status::default() }));
+}
+
+/// The history of a server that has had a leader, and no transaction.
+const UNUSED: HistoryEnd = HistoryEnd { peer_epoch: 1, zxid: Zxid::ZERO };
+/// The history of a former standalone server.
+const DATA: HistoryEnd = HistoryEnd { peer_epoch: 0, zxid: Zxid(2) };
+
+/// The status of a server of an earlier release that has no ensemble id.
+fn earlier(integrity: Integrity, history_end: HistoryEnd) -> Status {
+    Status { integrity, history_end, ..Status::default() }
+}
+
+/// A vote for server 3 with an unused history, whatever the sender's own history is. No round of the
+/// receiver is later.
+fn vote_for_unused(from: i64, status: Status) -> Input {
+    let mut input = report(from, Looking, status);
+    if let Input::Notification { notification: vote, .. } = &mut input {
+        (vote.peer_epoch, vote.zxid, vote.round) = (UNUSED.peer_epoch, UNUSED.zxid, 9);
+    }
+    input
+}
+
+fn started(me: i64, quorums: Quorums, integrity: Integrity, end: HistoryEnd) -> Member {
+    let settings = Settings { new_ensemble_id: 7, ..Settings::default() };
+    let list = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nversion=0";
+    let mut member = Member::new(ServerId(me), settings, quorums, ConfigText::new(list));
+    let epoch = u32::try_from(end.peer_epoch).unwrap();
+    let position = position(epoch, epoch, end.zxid);
+    let unused_upto = Some(Zxid::ZERO).filter(|_| end == UNUSED);
+    let recovered = Recovered { position, integrity, ..Recovered::default() };
+    feed(&mut member, 0, [Input::Digests(Digests { unused_upto, ..Digests::default() })]);
+    feed(&mut member, 0, [Input::Drained(recovered)]);
+    member
+}
+
+fn feed(member: &mut Member, now_ms: i64, inputs: impl IntoIterator<Item = Input>) -> Vec<Output> {
+    for input in inputs {
+        member.handle(now_ms, input, &Upto(Zxid::ZERO));
+    }
+    std::iter::from_fn(|| member.poll_output()).collect()
+}
+
+#[test]
+fn a_newcomer_elects_a_server_without_data_only_if_the_others_cannot() {
+    let state_beside = |quorums: Quorums, second: Option<Integrity>| {
+        let mut member = started(1, quorums, Integrity::Joining, DATA);
+        let second = second.map(|it| vote_for_unused(2, earlier(it, HistoryEnd::default())));
+        let third = vote_for_unused(3, earlier(Integrity::Intact, UNUSED));
+        feed(&mut member, 0, second.into_iter().chain([third]));
+        feed(&mut member, 500, [Input::Timeout]);
+        member.state()
+    };
+    let two_voters = Quorums::new(Verifier::majority([1, 3].map(ServerId)).unwrap());
+    assert_eq!(state_beside(three_voters(), Some(Integrity::Joining)), Looking);
+    assert_eq!(state_beside(three_voters(), Some(Integrity::Uninitialized)), Following);
+    assert_eq!(state_beside(two_voters, None), Following);
+}
+
+#[test]
+fn a_newcomer_ignores_a_stale_vote_for_a_server_that_has_given_way() {
+    let mut member = started(1, three_voters(), Integrity::Joining, DATA);
+    let has_given_way = || earlier(Integrity::Joining, HistoryEnd::default());
+    feed(&mut member, 0, [report(3, Looking, has_given_way())]);
+    let outputs = feed(&mut member, 0, [vote_for_unused(2, has_given_way())]);
+    let last_vote = outputs.iter().rev().find_map(|output| match output {
+        Output::Notify { notification, .. } => Some(notification.leader),
+        _ => None,
+    });
+    assert_eq!(last_vote, Some(ServerId(1)));
+}
+
+#[test]
+fn a_newcomer_says_why_it_does_not_follow() {
+    let mut member = started(1, three_voters(), Integrity::Joining, DATA);
+    let leader = report(3, Leading, earlier(Integrity::Intact, UNUSED));
+    let notice = Output::Notice(Notice::KeepsData { leader: ServerId(3) });
+    assert!(feed(&mut member, 2000, [leader]).contains(&notice));
+}
+
+#[test]
+fn an_empty_copy_abstains_beside_data_that_it_outranks() {
+    let abstains_beside = |history_end| {
+        let mut member = started(3, three_voters(), Integrity::New, UNUSED);
+        let other = report(1, Looking, earlier(Integrity::New, history_end));
+        let outputs = feed(&mut member, 0, [other]);
+        outputs.iter().any(|output| matches!(output, Output::Disk(DiskCommand::BeginRepair(_))))
+    };
+    assert!(abstains_beside(DATA));
+    assert!(!abstains_beside(UNUSED));
+}
+
+/// Server 3 leads server 2. It has assigned no ensemble id, since it has not heard from server 1.
+fn leader_without_id(follower: Status) -> Member {
+    let mut member = started(3, three_voters(), Integrity::Intact, UNUSED);
+    let learner = LearnerId(1);
+    let hear = |message| Input::Leader(leader::Input::Packets(learner, vec![message]));
+    feed(&mut member, 0, [report(2, Looking, follower)]);
+    let inputs = [
+        Input::Timeout,
+        Input::Leader(leader::Input::Connected(learner)),
+        hear(FromLearner::FollowerInfo { accepted_epoch: Epoch(1), info: info(2) }),
+        Input::Durable(Durable::AcceptedEpoch(Epoch(2))),
+        hear(ack_epoch(1, Zxid::ZERO)),
+        Input::Durable(Durable::CurrentEpoch(Epoch(2))),
+        hear(ack(Zxid::new(2, 0))),
+    ];
+    feed(&mut member, 500, inputs);
+    assert_eq!((member.zab_state(), member.ensemble_id()), (ZabState::Broadcast, None));
+    member
+}
+
+#[test]
+fn a_leader_steps_down_for_the_id_that_an_earlier_release_needs_to_give_way() {
+    let steps_down_for = |history_end| {
+        let mut member = leader_without_id(earlier(Integrity::Intact, UNUSED));
+        let status = Status { supports_forwarding: true, ..earlier(Integrity::New, history_end) };
+        let follower = || report(2, Following, earlier(Integrity::Intact, UNUSED));
+        let outputs = feed(&mut member, 500, [report(1, Looking, status), follower()]);
+        outputs.contains(&Output::Leader(leader::Output::Ended(Ended::NeedsEnsembleId)))
+    };
+    assert!(steps_down_for(DATA));
+    assert!(!steps_down_for(HistoryEnd::default()));
 }

@@ -240,6 +240,15 @@ fn of_member(metrics: &Metrics, events: &Events, status: &Status, notice: &membe
             let by_id = |id| format!("server {id}");
             status.set_wait_reason(Some(waiting_text(&by_id, absent, abstaining, foreign)));
         }
+        member::Notice::KeepsData { leader } => {
+            let text = format!(
+                "Not following server {leader}: it leads an ensemble that has never had a node, and \
+                 would replace the data of this server. The first write there sets this data aside. To \
+                 keep it, stop the other servers, move their version-2 away, and start them again"
+            );
+            log_event!(events, Election, Warning, "{text}");
+            status.set_wait_reason(Some(text));
+        }
         member::Notice::Supports { candidate, zxid } => info!(
             "No absent voter can have more, and {} has the best history, up to {zxid}: voting for it",
             server(members, *candidate)

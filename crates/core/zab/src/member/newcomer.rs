@@ -1,0 +1,100 @@
+//! A newcomer brings data, such as a restored backup, to an ensemble that has never had a node.
+//!
+//! The servers without data give way, and the newcomer neither elects nor follows one of them.
+
+use proto::ServerId;
+
+use super::machine::Member;
+use super::voter_status::{Present, Report};
+use crate::integrity::Integrity;
+use crate::{Recovery, ServerState, ZabState};
+
+impl Member {
+    /// Whether this voter has data that it would lose to `leader`, which has none.
+    ///
+    /// It keeps out of an election only if the others can do without it. A server that needs its vote
+    /// and has not given way never will, and the ensemble would stop.
+    pub(super) fn keeps_data_from(&self, leader: &Report) -> bool {
+        let is_newcomer = matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
+            && self.has_data(self.recovered.position.history_end())
+            && self.quorums.may_lead(self.me);
+        let withholds_vote = |report: &Report| {
+            report.integrity() == Integrity::Uninitialized
+                || report.brings_data_to(leader.ensemble())
+        };
+        let may_elect =
+            |voter| voter != self.me && !self.peers.last(voter).is_some_and(withholds_vote);
+        is_newcomer
+            && !leader.has_data()
+            && (leader.state == ServerState::Leading || self.quorums.is_quorum(may_elect))
+    }
+
+    /// Whether `report` votes for or follows a server to which this one would lose its data.
+    pub(super) fn is_vote_against_data(&self, from: ServerId, report: &Report) -> bool {
+        let Some((candidate, end)) = report.vote else { return false };
+        // A lower vote loses anyway, and its round has to count.
+        let can_win =
+            report.state != ServerState::Looking || end > self.recovered.position.history_end();
+        let candidate = if candidate == from { Some(report) } else { self.peers.last(candidate) };
+        can_win && candidate.is_some_and(|candidate| self.keeps_data_from(candidate))
+    }
+
+    /// Whether this server may be superseded once the other voters have answered.
+    pub(super) fn is_offered_data(&self, report: &Report) -> bool {
+        self.verification.digests.unused_upto.is_some()
+            && self.recovered.integrity == Integrity::Intact
+            && report.brings_data_to(self.own_ensemble())
+    }
+
+    /// Whether this leader has to be elected again, so that its ensemble can give way to data. A voter
+    /// of an earlier release gives way only with an ensemble id, and only a new leader assigns one.
+    pub(super) fn needs_id_to_give_way(&self, present: &Present<'_>) -> bool {
+        let is_offered_data =
+            |(server, report)| present.may_lead(server) && self.is_offered_data(report);
+        self.leader().is_some_and(|leader| leader.ensemble().is_none())
+            && self.zab_state() == ZabState::Broadcast
+            && present.iter().any(is_offered_data)
+            && present
+                .iter()
+                .any(|(_, report)| report.is_of_earlier_release() && !report.has_data())
+            && self.new_ensemble_id() != 0
+    }
+}
+
+/// The voter to which `server` gives way: an ensemble that has never had a node meets data, such as
+/// a restored backup. It goes by the reports alone, so that the other voters reach the same result.
+///
+/// No acknowledged write is lost: `server` has logged nothing but sessions, and no member has more.
+/// It gives up its ensemble id, but not the epoch that it has accepted, so no earlier leader can
+/// commit with its help.
+pub(super) fn superseded_by(present: &Present<'_>, server: ServerId) -> Option<ServerId> {
+    let own = present.get(server)?;
+    let ensemble = own.ensemble();
+    if own.has_data() || !own.integrity().has_usable_history() || Recovery::of(ensemble).is_some() {
+        return None;
+    }
+    // An empty history may also be one that lags behind, even in a server that still has its role.
+    let is_ahead = |(_, report): (_, &Report)| {
+        report.is_intact() && report.has_data() && !report.brings_data_to(ensemble)
+    };
+    // Every quorum has a server with each acknowledged write.
+    let is_unused =
+        |report: &Report| report.is_intact() && !report.has_data() && report.ensemble() == ensemble;
+    let have_enough_answered = present.is_quorum(is_unused) || present.absent().is_empty();
+    if !have_enough_answered || present.iter().any(is_ahead) {
+        return None;
+    }
+    // A voter of an earlier release gives way only as a member. To become one, it needs the votes
+    // of the other servers that outrank the data.
+    let do_all_give_way = |data| {
+        let mut ahead = present.iter().filter(|(_, report)| report.outranks_data_of(data));
+        ahead.all(|(_, report)| report.is_member() || !report.is_of_earlier_release())
+    };
+    // A member would go on without the data. Any other server matters only if it can win an election.
+    let is_in_the_way =
+        |data| own.is_member() || (own.outranks_data_of(data) && do_all_give_way(data));
+    let (other, _) = present.iter().find(|(other, report)| {
+        present.may_lead(*other) && report.brings_data_to(ensemble) && is_in_the_way(report)
+    })?;
+    Some(other)
+}
