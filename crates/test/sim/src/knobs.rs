@@ -42,8 +42,8 @@ pub struct Knobs {
     pub linearizable_reads: LinearizableReads,
     /// The reads that must see every acknowledged write; the same, except to show the check fail.
     pub strict_reads: LinearizableReads,
-    /// Whether some ACKs take as much longer as a disk write, so that a follower is ahead of its leader.
-    pub late_acks: bool,
+    /// Whether some ACKs are as late as a disk write, and clients read right after an answered write.
+    pub races_early_commit: bool,
     /// Clients.
     pub clients: usize,
     /// The session timeout that all clients ask for, ms; `None` draws one for each.
@@ -148,7 +148,7 @@ impl Knobs {
             needs_all_voters: false,
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
-            late_acks: false,
+            races_early_commit: false,
             clients: rng.one_of(&[1, 2, 4]),
             tick_ms: rng.one_of(&[100, 200, 400]),
             faults_ms: rng.between(4_000, 16_000),
@@ -213,7 +213,7 @@ impl Knobs {
             needs_all_voters: false,
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
-            late_acks: false,
+            races_early_commit: false,
             clients: 1,
             tick_ms: 200,
             faults_ms: 0,

@@ -251,9 +251,25 @@ impl World {
         if call.op == OpCode::CloseSession {
             it.disconnect();
         }
+        let is_write = call.is_write();
         if call.op == OpCode::Sync && err == 0 && zxid < call.floor {
             let what = format!("client {client} syncs up to {zxid}, {} was done", call.floor);
             self.violated("C9 sync", what);
+        }
+        if is_write && self.faulty && self.knobs.races_early_commit {
+            self.read_after_write();
+        }
+    }
+
+    /// A client that has just heard of a write reads at once, which is when a stale read is likeliest.
+    fn read_after_write(&mut self) {
+        let client = self.rng.index(self.clients.len());
+        let it = &mut self.clients[client];
+        if it.is_up && !it.is_leaving && it.waiting.is_empty() && it.paused_until_ms <= self.now_ms
+        {
+            let xid = it.next_xid();
+            let request = ClientRequest::draw(&mut self.rng, "", true);
+            self.ask(client, xid, request);
         }
     }
 }

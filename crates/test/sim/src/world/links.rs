@@ -196,7 +196,7 @@ impl World {
 
     /// A client may get an answer from a follower long before the leader has that follower's ACK.
     fn delay_ack(&mut self, link: u64) {
-        if self.faulty && self.knobs.late_acks && self.rng.chance(500) {
+        if self.faulty && self.knobs.races_early_commit && self.rng.chance(500) {
             let until_ms = self.now_ms + self.knobs.disk_max_ms;
             if let Some(open) = self.network.links.get_mut(&link) {
                 open.channels[0].stall_until(until_ms);

@@ -172,7 +172,8 @@ impl World {
         knobs.strict_reads = knobs.linearizable_reads.clone();
         knobs.keep_clients = more.chance(900);
         knobs.reuses_xids = more.chance(500);
-        knobs.late_acks = knobs.linearizable_reads == LinearizableReads::All && more.chance(700);
+        knobs.races_early_commit =
+            knobs.linearizable_reads == LinearizableReads::All && more.chance(700);
         World::with(seed, rng, knobs, keep_trace)
     }
 
