@@ -181,6 +181,15 @@ impl History {
         if commit.is_serving { Ok(commit.applied) } else { Err(Error::NotServing) }
     }
 
+    /// Waits briefly until all that is logged here is applied too. Another server may have answered
+    /// those writes already, even if this one leads.
+    pub fn catch_up_with_log(&self) {
+        let state = lock(&self.state);
+        let logged = state.commit.durable;
+        let is_behind = |state: &State| state.commit.is_serving && state.commit.applied < logged;
+        drop(self.wait_while(state, CATCH_UP_TIMEOUT, is_behind));
+    }
+
     /// Starts recording, as every read of changes does.
     pub fn record(&self) {
         self.mark_used(&mut lock(&self.state));

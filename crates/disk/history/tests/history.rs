@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::time::Duration;
 
 use history::{Account, Budget, Error, History, LogFiles, Need, OutOfMemory, Revocations};
 use peer::changes::{AppliedTxns, Change, ChangeKind, CommitState, DeleteCause};
@@ -268,6 +269,20 @@ fn a_fuzzy_snapshot_gives_no_acls_before_its_end() {
     let purged = Error::Purged { position: Zxid(3), oldest: Zxid(5) };
     assert_eq!(server.changes(Zxid(3)).1, Err(purged));
     assert_eq!(server.read(Zxid(5)), (zxids(0, 6..=7), Ok(())));
+}
+
+#[test]
+fn a_reader_can_wait_until_what_is_logged_is_applied() {
+    let server = Server::new();
+    server.publish(Zxid(1), Zxid(2));
+    let history = server.history.clone();
+    let reader = std::thread::spawn(move || {
+        history.catch_up_with_log();
+        history.applied()
+    });
+    std::thread::sleep(Duration::from_millis(50));
+    server.publish(Zxid(2), Zxid(3));
+    assert_eq!(reader.join().unwrap(), Ok(Zxid(2)));
 }
 
 #[test]

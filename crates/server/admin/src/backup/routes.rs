@@ -205,6 +205,7 @@ fn log(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Outcom
     let server = &admin.server;
     let after = zxid("after", parameters.after.as_deref().unwrap_or_default())?;
     let history = server.history();
+    history.catch_up_with_log();
     let mut reader = history.txns(after)?;
     let headers = match history.record_at(after) {
         Record::Known(header) => vec![("txn-header", txn_header::to_hex(&header))],
