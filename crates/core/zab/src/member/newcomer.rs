@@ -1,32 +1,34 @@
 //! A newcomer brings data, such as a restored backup, to an ensemble that has never had a node.
 //!
-//! The servers without data give way, and the newcomer neither elects nor follows one of them.
+//! The servers without data give way, and the newcomer stays out until they have. Beside a Java voter
+//! nobody tries: Java never gives way, so the data cannot win.
 
 use proto::ServerId;
 
 use super::machine::Member;
 use super::voter_status::{Present, Report};
 use crate::integrity::Integrity;
-use crate::{Recovery, ServerState, ZabState};
+use crate::{ServerState, ZabState};
 
 impl Member {
-    /// Whether this voter has data that it would lose to `leader`, which has none.
+    /// Whether this voter has data that it would lose to `candidate`, which has none.
     ///
-    /// It keeps out of an election only if the others can do without it. A server that needs its vote
-    /// and has not given way never will, and the ensemble would stop.
-    pub(super) fn keeps_data_from(&self, leader: &Report) -> bool {
+    /// It follows no such leader. It withholds its vote only if the others are a quorum without it,
+    /// because an earlier release may not give way, and there would then be no leader at all.
+    pub(super) fn keeps_data_from(&self, candidate: &Report) -> bool {
         let is_newcomer = matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
             && self.has_data(self.recovered.position.history_end())
             && self.quorums.may_lead(self.me);
         let withholds_vote = |report: &Report| {
             report.integrity() == Integrity::Uninitialized
-                || report.brings_data_to(leader.ensemble())
+                || report.brings_data_to(candidate.ensemble())
         };
         let may_elect =
             |voter| voter != self.me && !self.peers.last(voter).is_some_and(withholds_vote);
         is_newcomer
-            && !leader.has_data()
-            && (leader.state == ServerState::Leading || self.quorums.is_quorum(may_elect))
+            && candidate.should_give_way()
+            && !self.has_java_voter()
+            && (candidate.state == ServerState::Leading || self.quorums.is_quorum(may_elect))
     }
 
     /// Whether `report` votes for or follows a server to which this one would lose its data.
@@ -46,18 +48,38 @@ impl Member {
             && report.brings_data_to(self.own_ensemble())
     }
 
+    /// Whether this server, which has no data, would win an election against the data of `server`. A
+    /// newcomer abstains then, but one of an earlier release would vote for this server.
+    pub(super) fn would_outvote_data_of(&self, present: &Present<'_>, server: ServerId) -> bool {
+        let Some((own, report)) = present.get(self.me).zip(present.get(server)) else {
+            return false;
+        };
+        report.is_of_earlier_release()
+            && report.brings_data_to(own.ensemble())
+            && present.may_lead(server)
+            && own.outranks_data_of(report)
+            && !self.has_java_voter()
+    }
+
     /// Whether this leader has to be elected again, so that its ensemble can give way to data. A voter
     /// of an earlier release gives way only with an ensemble id, and only a new leader assigns one.
     pub(super) fn needs_id_to_give_way(&self, present: &Present<'_>) -> bool {
         let is_offered_data =
             |(server, report)| present.may_lead(server) && self.is_offered_data(report);
+        let needs_id =
+            |(_, report): (_, &Report)| report.is_of_earlier_release() && !report.has_data();
+        // The next leader must get an id, and the one after it needs every voter.
+        let can_succeed =
+            || self.new_ensemble_id() != 0 && !self.has_java_voter() && present.absent().is_empty();
         self.leader().is_some_and(|leader| leader.ensemble().is_none())
             && self.zab_state() == ZabState::Broadcast
             && present.iter().any(is_offered_data)
-            && present
-                .iter()
-                .any(|(_, report)| report.is_of_earlier_release() && !report.has_data())
-            && self.new_ensemble_id() != 0
+            && present.iter().any(needs_id)
+            && can_succeed()
+    }
+
+    fn has_java_voter(&self) -> bool {
+        self.quorums.voters().into_iter().any(|voter| self.peers.has_no_status(voter))
     }
 }
 
@@ -70,7 +92,7 @@ impl Member {
 pub(super) fn superseded_by(present: &Present<'_>, server: ServerId) -> Option<ServerId> {
     let own = present.get(server)?;
     let ensemble = own.ensemble();
-    if own.has_data() || !own.integrity().has_usable_history() || Recovery::of(ensemble).is_some() {
+    if !own.should_give_way() || !own.integrity().has_usable_history() {
         return None;
     }
     // An empty history may also be one that lags behind, even in a server that still has its role.

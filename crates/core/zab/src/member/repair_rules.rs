@@ -41,14 +41,11 @@ impl Member {
     /// own history stays usable, and still competes for the best one.
     fn new_server_meets_history(&self, present: &Present<'_>, own: HistoryEnd) -> Option<Cause> {
         let own_report = present.get(self.me)?;
-        // The server with the data and the one without both abstain: either may run an earlier release.
-        let would_erase_data = |server, report: &Report| {
-            let is_offer = present.may_lead(server) && report.brings_data_to(self.own_ensemble());
-            report.outranks_data_of(own_report) || (is_offer && own_report.outranks_data_of(report))
-        };
         let (server, _) = present.iter().find(|(server, report)| {
             *server != self.me
-                && (report.shows_history_to(own) || would_erase_data(*server, report))
+                && (report.shows_history_to(own)
+                    || report.outranks_data_of(own_report)
+                    || self.would_outvote_data_of(present, *server))
         })?;
         Some(Cause::MetHistory(server))
     }

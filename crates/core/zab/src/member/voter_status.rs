@@ -53,6 +53,11 @@ impl Report {
             .is_none_or(|status| status.history_end.zxid > Zxid::ZERO && !status.is_unused)
     }
 
+    /// Whether the voter has never had a node, and no operator has chosen its history.
+    pub(super) fn should_give_way(&self) -> bool {
+        !self.has_data() && Recovery::of(self.ensemble()).is_none()
+    }
+
     /// The ensemble id of a damaged server is ignored.
     pub(super) fn ensemble(&self) -> Option<EnsembleId> {
         let status = self.status.as_ref().filter(|status| status.integrity.has_usable_history());

@@ -200,6 +200,26 @@ fn a_newcomer_says_why_it_does_not_follow() {
     assert!(feed(&mut member, 2000, [leader]).contains(&notice));
 }
 
+/// The same from a Java server.
+fn without_status(mut input: Input) -> Input {
+    if let Input::Notification { notification, .. } = &mut input {
+        notification.status = None;
+    }
+    input
+}
+
+#[test]
+fn a_newcomer_follows_at_once_beside_a_java_voter() {
+    let follows_beside = |follower| {
+        let mut member = started(1, three_voters(), Integrity::Joining, DATA);
+        feed(&mut member, 0, [follower, report(3, Leading, earlier(Integrity::Intact, UNUSED))]);
+        member.learner().is_some()
+    };
+    let follower = || report(2, Following, earlier(Integrity::Intact, UNUSED));
+    assert!(follows_beside(without_status(follower())));
+    assert!(!follows_beside(follower()));
+}
+
 #[test]
 fn an_empty_copy_abstains_beside_data_that_it_outranks() {
     let abstains_beside = |history_end| {
@@ -212,35 +232,40 @@ fn an_empty_copy_abstains_beside_data_that_it_outranks() {
     assert!(!abstains_beside(UNUSED));
 }
 
-/// Server 3 leads server 2. It has assigned no ensemble id, since it has not heard from server 1.
-fn leader_without_id(follower: Status) -> Member {
-    let mut member = started(3, three_voters(), Integrity::Intact, UNUSED);
-    let learner = LearnerId(1);
-    let hear = |message| Input::Leader(leader::Input::Packets(learner, vec![message]));
-    feed(&mut member, 0, [report(2, Looking, follower)]);
-    let inputs = [
-        Input::Timeout,
-        Input::Leader(leader::Input::Connected(learner)),
-        hear(FromLearner::FollowerInfo { accepted_epoch: Epoch(1), info: info(2) }),
-        Input::Durable(Durable::AcceptedEpoch(Epoch(2))),
-        hear(ack_epoch(1, Zxid::ZERO)),
-        Input::Durable(Durable::CurrentEpoch(Epoch(2))),
-        hear(ack(Zxid::new(2, 0))),
-    ];
-    feed(&mut member, 500, inputs);
+/// Server 3 leads servers 2 and 4. It has assigned no ensemble id, since it has not heard from server 1.
+fn leader_without_id() -> Member {
+    let four_voters = Quorums::new(Verifier::majority((1..=4).map(ServerId)).unwrap());
+    let mut member = started(3, four_voters, Integrity::Intact, UNUSED);
+    let vote = |from| report(from, Looking, earlier(Integrity::Intact, UNUSED));
+    feed(&mut member, 0, [vote(2), vote(4)]);
+    let from_both = |message: &dyn Fn(i64) -> FromLearner| {
+        let learners = [(LearnerId(2), 2), (LearnerId(4), 4)];
+        learners
+            .map(|(id, server)| Input::Leader(leader::Input::Packets(id, vec![message(server)])))
+    };
+    let hello = |server| FromLearner::FollowerInfo { accepted_epoch: Epoch(1), info: info(server) };
+    feed(&mut member, 500, [Input::Timeout]);
+    feed(&mut member, 500, [2, 4].map(|id| Input::Leader(leader::Input::Connected(LearnerId(id)))));
+    feed(&mut member, 500, from_both(&hello));
+    feed(&mut member, 500, [Input::Durable(Durable::AcceptedEpoch(Epoch(2)))]);
+    feed(&mut member, 500, from_both(&|_| ack_epoch(1, Zxid::ZERO)));
+    feed(&mut member, 500, [Input::Durable(Durable::CurrentEpoch(Epoch(2)))]);
+    feed(&mut member, 500, from_both(&|_| ack(Zxid::new(2, 0))));
     assert_eq!((member.zab_state(), member.ensemble_id()), (ZabState::Broadcast, None));
     member
 }
 
 #[test]
 fn a_leader_steps_down_for_the_id_that_an_earlier_release_needs_to_give_way() {
-    let steps_down_for = |history_end| {
-        let mut member = leader_without_id(earlier(Integrity::Intact, UNUSED));
+    let follower = |from| report(from, Following, earlier(Integrity::Intact, UNUSED));
+    let steps_down = |history_end, fourth: Option<Input>| {
         let status = Status { supports_forwarding: true, ..earlier(Integrity::New, history_end) };
-        let follower = || report(2, Following, earlier(Integrity::Intact, UNUSED));
-        let outputs = feed(&mut member, 500, [report(1, Looking, status), follower()]);
+        let inputs = [report(1, Looking, status), follower(2)].into_iter().chain(fourth);
+        let outputs = feed(&mut leader_without_id(), 500, inputs);
         outputs.contains(&Output::Leader(leader::Output::Ended(Ended::NeedsEnsembleId)))
     };
-    assert!(steps_down_for(DATA));
-    assert!(!steps_down_for(HistoryEnd::default()));
+    assert!(steps_down(DATA, Some(follower(4))));
+    assert!(!steps_down(HistoryEnd::default(), Some(follower(4))), "nobody brings data");
+    assert!(!steps_down(DATA, Some(without_status(follower(4)))), "a voter runs Java");
+    assert!(!steps_down(DATA, None), "a voter does not answer");
 }

@@ -243,8 +243,8 @@ fn of_member(metrics: &Metrics, events: &Events, status: &Status, notice: &membe
         member::Notice::KeepsData { leader } => {
             let text = format!(
                 "Not following server {leader}: it leads an ensemble that has never had a node, and \
-                 would replace the data of this server. The first write there sets this data aside. To \
-                 keep it, stop the other servers, move their version-2 away, and start them again"
+                 would replace the data of this server. A voter of an earlier release does not give \
+                 way. Upgrade it before a client connects, or this data is set aside"
             );
             log_event!(events, Election, Warning, "{text}");
             status.set_wait_reason(Some(text));
