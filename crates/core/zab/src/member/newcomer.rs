@@ -31,6 +31,14 @@ impl Member {
             && (candidate.state == ServerState::Leading || self.quorums.is_quorum(may_elect))
     }
 
+    /// The leader without data that this newcomer may wait for in vain, because of an earlier release.
+    pub(super) fn leader_that_stays(&self, present: &Present<'_>) -> Option<ServerId> {
+        let (leader, _) = present.iter().find(|(_, report)| {
+            report.state == ServerState::Leading && self.keeps_data_from(report)
+        })?;
+        present.iter().any(|(_, report)| report.is_of_earlier_release()).then_some(leader)
+    }
+
     /// Whether `report` votes for or follows a server to which this one would lose its data.
     pub(super) fn is_vote_against_data(&self, from: ServerId, report: &Report) -> bool {
         let Some((candidate, end)) = report.vote else { return false };

@@ -17,7 +17,7 @@ use crate::disk::DiskCommand;
 use crate::election::HistoryEnd;
 use crate::history::History;
 use crate::integrity::{Cause, Integrity, RepairReason};
-use crate::{ServerState, leader, learner};
+use crate::{leader, learner};
 
 /// What a member concludes from the servers that are present.
 struct Assessment {
@@ -83,11 +83,8 @@ impl Member {
                 && superseded_by(&present, *candidate).is_none()
                 && !present.get(*candidate).is_some_and(|report| self.keeps_data_from(report))
         });
-        let empty_leader = present.iter().find(|(_, report)| {
-            report.state == ServerState::Leading && self.keeps_data_from(report)
-        });
-        let waiting = match empty_leader {
-            Some((leader, _)) => Some(Notice::KeepsData { leader }),
+        let waiting = match self.leader_that_stays(&present) {
+            Some(leader) => Some(Notice::KeepsData { leader }),
             None if !has_intact_quorum && best.is_none() => waiting(&present),
             None => None,
         };

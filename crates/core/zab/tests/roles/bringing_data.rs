@@ -193,11 +193,15 @@ fn a_newcomer_ignores_a_stale_vote_for_a_server_that_has_given_way() {
 }
 
 #[test]
-fn a_newcomer_says_why_it_does_not_follow() {
-    let mut member = started(1, three_voters(), Integrity::Joining, DATA);
-    let leader = report(3, Leading, earlier(Integrity::Intact, UNUSED));
-    let notice = Output::Notice(Notice::KeepsData { leader: ServerId(3) });
-    assert!(feed(&mut member, 2000, [leader]).contains(&notice));
+fn a_newcomer_warns_of_an_earlier_release_that_does_not_give_way() {
+    let warns_of = |status| {
+        let mut member = started(1, three_voters(), Integrity::Joining, DATA);
+        let notice = Output::Notice(Notice::KeepsData { leader: ServerId(3) });
+        feed(&mut member, 2000, [report(3, Leading, status)]).contains(&notice)
+    };
+    let status = earlier(Integrity::Intact, UNUSED);
+    assert!(warns_of(status.clone()));
+    assert!(!warns_of(Status { supports_forwarding: true, ..status }));
 }
 
 /// The same from a Java server.
