@@ -217,13 +217,13 @@ impl Disk {
                 if !self.state.is_damaged() {
                     self.copy_if_unsynchronized()?;
                 }
-                self.begin_replacement(to)?;
-                self.truncate(to)?;
+                // The start of an epoch is no transaction, so the history will end somewhere before it.
+                self.begin_replacement(if to.counter() == 0 { Zxid::ZERO } else { to })?;
+                self.durable = self.truncate(to)?;
                 self.state.bind();
                 if let Some(member) = &mut self.state.member {
                     member.note(Durable::Truncated { to });
                 }
-                self.durable = to;
                 let loaded = reload.then(|| self.files.load(Scope::Everything)).transpose()?;
                 (Durable::Truncated { to }, loaded)
             }
@@ -377,7 +377,7 @@ impl Disk {
         }
     }
 
-    fn truncate(&mut self, to: Zxid) -> Result<(), ExecuteError> {
+    fn truncate(&mut self, to: Zxid) -> Result<Zxid, ExecuteError> {
         let Files { vfs, dirs, recovery, .. } = &self.files;
         match truncate(vfs, dirs, to, recovery) {
             Err(Error::NoSnapshotBelow { .. }) => {

@@ -159,7 +159,8 @@ impl Files {
         info!("{REASON}");
         storage::copy_aside(&*self.vfs, &self.dirs, Zxid::ZERO, self.recovery.limits, REASON)?;
         store.lower(Zxid::ZERO)?;
-        storage::truncate(&self.vfs, &self.dirs, Zxid::ZERO, &self.recovery)
+        storage::truncate(&self.vfs, &self.dirs, Zxid::ZERO, &self.recovery)?;
+        Ok(())
     }
 
     /// Epochs and integrity of a history that could be read.

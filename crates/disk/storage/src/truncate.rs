@@ -14,7 +14,8 @@ use crate::vfs::Vfs;
 use crate::{DataDirs, Error, RecoveryOptions, Result, install};
 
 /// Durably truncates a member's history to `to`, as its leader requested. Zero leaves the empty
-/// tree of a new server.
+/// tree of a new server. Returns where the history ends now, which is before `to` if that is the
+/// start of an epoch.
 ///
 /// No other log or snapshot may be written meanwhile. [`Error::NoSnapshotBelow`] when the files
 /// could not bring back the state at `to`: nothing was changed then, and only a snapshot from the
@@ -25,15 +26,16 @@ pub fn truncate(
     dirs: &DataDirs,
     to: Zxid,
     options: &RecoveryOptions,
-) -> Result<()> {
+) -> Result<Zxid> {
     if to == Zxid::ZERO {
-        return start_over(vfs, dirs, options);
+        return start_over(vfs, dirs, options).map(|()| to);
     }
     pending::finish(&**vfs, dirs, options.limits)?;
-    if !can_reach(&**vfs, dirs, to, options)? {
+    let Some(end) = reachable_end(&**vfs, dirs, to, options)? else {
         return Err(Error::NoSnapshotBelow { dir: dirs.snap_dir(), zxid: to });
-    }
-    pending::commit(&**vfs, dirs, &Change::Truncate(to), options.limits)
+    };
+    pending::commit(&**vfs, dirs, &Change::Truncate(to), options.limits)?;
+    Ok(end)
 }
 
 /// Removes everything after `to`.
@@ -65,33 +67,38 @@ fn start_over(vfs: &Arc<dyn Vfs>, dirs: &DataDirs, options: &RecoveryOptions) ->
     install::install(&**vfs, dirs, &snapshot, None, options.limits)
 }
 
-/// Whether a snapshot can be read from which the logs lead to `to` without a hole.
-fn can_reach(vfs: &dyn Vfs, dirs: &DataDirs, to: Zxid, options: &RecoveryOptions) -> Result<bool> {
+/// The last zxid up to `to`, if a snapshot can be read from which the logs lead there without a hole.
+fn reachable_end(
+    vfs: &dyn Vfs,
+    dirs: &DataDirs,
+    to: Zxid,
+    options: &RecoveryOptions,
+) -> Result<Option<Zxid>> {
     let snapshots = valid_snapshots(vfs, &dirs.snap_dir())?;
     for snapshot in snapshots.into_iter().rev().filter(|snapshot| snapshot.zxid <= to) {
         if reads(vfs, &snapshot, options.limits) {
-            return logs_reach(vfs, &dirs.log_dir(), snapshot.zxid, to, options);
+            return end_of_logs(vfs, &dirs.log_dir(), snapshot.zxid, to, options);
         }
     }
-    Ok(false)
+    Ok(None)
 }
 
 fn reads(vfs: &dyn Vfs, snapshot: &NamedFile, limits: Limits) -> bool {
     SnapshotReader::open(vfs, &snapshot.path, limits).and_then(SnapshotReader::finish).is_ok()
 }
 
-fn logs_reach(
+fn end_of_logs(
     vfs: &dyn Vfs,
     dir: &Path,
     from: Zxid,
     to: Zxid,
     options: &RecoveryOptions,
-) -> Result<bool> {
+) -> Result<Option<Zxid>> {
     let mut last = from;
     let mut chain = LogChain::open(vfs, dir, from, options.limits)?;
     // Such records would count again once the logs of the later epoch are gone.
     if chain.has_abandoned_records() {
-        return Ok(false);
+        return Ok(None);
     }
     while let Some((_, record)) = chain.next()? {
         if record.zxid > to {
@@ -99,11 +106,11 @@ fn logs_reach(
         }
         if record.zxid > from {
             if !record.zxid.follows(last, options.initial_counter) {
-                return Ok(false);
+                return Ok(None);
             }
             last = record.zxid;
         }
     }
     // The start of an epoch is no record.
-    Ok(last == to || to.counter() == 0)
+    Ok((last == to || to.counter() == 0).then_some(last))
 }

@@ -162,13 +162,15 @@ fn also_when_the_old_history_was_longer() {
 
 #[test]
 fn a_truncation_is_whole_or_not_there_at_all() {
-    check_everywhere(&|vfs, dirs| Ok(truncate(vfs, dirs, Zxid(11), &RecoveryOptions::default())?));
+    check_everywhere(&|vfs, dirs| {
+        Ok(truncate(vfs, dirs, Zxid(11), &RecoveryOptions::default()).map(drop)?)
+    });
 }
 
 #[test]
 fn a_truncation_to_nothing_leaves_a_fresh_tree() {
     let empty: &Change =
-        &|vfs, dirs| Ok(truncate(vfs, dirs, Zxid::ZERO, &RecoveryOptions::default())?);
+        &|vfs, dirs| Ok(truncate(vfs, dirs, Zxid::ZERO, &RecoveryOptions::default()).map(drop)?);
     let (_, fresh) = mem();
     assert_eq!(complete(&dirs(), empty).0, state(&fresh, &dirs()));
     check_everywhere(empty);

@@ -363,6 +363,26 @@ fn a_truncation_reloads_the_earlier_tree() {
     assert_eq!(start(&vfs.crash(Crash::LoseUnsynced)).2, to);
 }
 
+/// A Java leader without a committed transaction in memory names the start of its epoch.
+#[test]
+fn a_truncation_to_the_start_of_an_epoch_is_no_loss() {
+    for reload in [false, true] {
+        let (vfs, mut disk) = ten_writes();
+        disk.execute(StorageCommand::CurrentEpoch(Epoch(2))).unwrap();
+        let zxid = Zxid::new(2, 1);
+        disk.append(zxid, &error_txn(zxid)).unwrap();
+        disk.commit().unwrap();
+        disk.execute(StorageCommand::AcceptedEpoch(Epoch(2))).unwrap();
+        disk.execute(StorageCommand::Truncate { to: Zxid::new(2, 0), reload }).unwrap();
+        let crashed = vfs.crash(Crash::LoseUnsynced);
+        disk.close(Zxid::new(2, 0));
+        for vfs in [crashed, vfs] {
+            let (_, recovered, found) = start(&vfs);
+            assert_eq!((recovered.integrity, found), (Integrity::Intact, Zxid::new(1, 10)));
+        }
+    }
+}
+
 /// ClickHouse Keeper aborted on a digest mismatch, again at every start. A mismatch shows that
 /// servers differ; taking one down does not help.
 #[test]
