@@ -139,7 +139,7 @@ pub enum Notice {
         /// The voters whose data is of another ensemble than this server's, or than each other's.
         foreign: Vec<ServerId>,
     },
-    /// This server does not follow a leader that has no data, and an earlier release does not give way.
+    /// This server does not follow a leader that has no data, and Java or an earlier release does not give way.
     KeepsData {
         /// That leader.
         leader: ServerId,

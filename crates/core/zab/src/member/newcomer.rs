@@ -1,7 +1,7 @@
 //! A newcomer brings data, such as a restored backup, to an ensemble that has never had a node.
 //!
-//! The servers without data give way, and the newcomer stays out until they have. Beside a Java voter
-//! nobody tries: Java never gives way, so the data cannot win.
+//! The servers without data give way, and the newcomer stays out until they have. Java never gives way,
+//! so beside a Java voter the later history wins, even if it is empty.
 
 use proto::ServerId;
 
@@ -25,18 +25,24 @@ impl Member {
         };
         let may_elect =
             |voter| voter != self.me && !self.peers.last(voter).is_some_and(withholds_vote);
+        let can_data_win = || {
+            !self.has_java_voter()
+                || candidate.history_end() < Some(self.recovered.position.history_end())
+        };
         is_newcomer
             && candidate.should_give_way()
-            && !self.has_java_voter()
+            && can_data_win()
             && (candidate.state == ServerState::Leading || self.quorums.is_quorum(may_elect))
     }
 
-    /// The leader without data that this newcomer may wait for in vain, because of an earlier release.
+    /// The leader without data that this newcomer may wait for in vain, because of Java or an
+    /// earlier release.
     pub(super) fn leader_that_stays(&self, present: &Present<'_>) -> Option<ServerId> {
         let (leader, _) = present.iter().find(|(_, report)| {
             report.state == ServerState::Leading && self.keeps_data_from(report)
         })?;
-        present.iter().any(|(_, report)| report.is_of_earlier_release()).then_some(leader)
+        let has_earlier_release = present.iter().any(|(_, report)| report.is_of_earlier_release());
+        (has_earlier_release || self.has_java_voter()).then_some(leader)
     }
 
     /// Whether `report` votes for or follows a server to which this one would lose its data.
@@ -86,6 +92,15 @@ impl Member {
             && can_succeed()
     }
 
+    /// The newcomer to which this server gives way. It does not if a member may have data, however old
+    /// that news is: the next election would have to wait for that member, which would then win it.
+    pub(super) fn gives_way_to(&self, present: &Present<'_>) -> Option<ServerId> {
+        let newcomer = superseded_by(present, self.me)?;
+        let mut reports =
+            self.quorums.voters().into_iter().filter_map(|voter| self.peers.last(voter));
+        (!reports.any(|report| report.has_data_of(self.own_ensemble()))).then_some(newcomer)
+    }
+
     fn has_java_voter(&self) -> bool {
         self.quorums.voters().into_iter().any(|voter| self.peers.has_no_status(voter))
     }
@@ -104,9 +119,7 @@ pub(super) fn superseded_by(present: &Present<'_>, server: ServerId) -> Option<S
         return None;
     }
     // An empty history may also be one that lags behind, even in a server that still has its role.
-    let is_ahead = |(_, report): (_, &Report)| {
-        report.is_intact() && report.has_data() && !report.brings_data_to(ensemble)
-    };
+    let is_ahead = |(_, report): (_, &Report)| report.has_data_of(ensemble);
     // Every quorum has a server with each acknowledged write.
     let is_unused =
         |report: &Report| report.is_intact() && !report.has_data() && report.ensemble() == ensemble;

@@ -7,7 +7,6 @@
 use proto::Zxid;
 
 use super::machine::{Member, Role};
-use super::newcomer::superseded_by;
 use super::voter_status::{Present, Report};
 use crate::Recovery;
 use crate::election::HistoryEnd;
@@ -24,7 +23,7 @@ impl Member {
         {
             return quorum_is_other_ensemble(present, self.has_data(own), own_id, other_id);
         }
-        if let Some(server) = superseded_by(present, self.me) {
+        if let Some(server) = self.gives_way_to(present) {
             return Some(Cause::Superseded(server));
         }
         // Once it has chosen a leader, that leader's first promise is no sign of a past.

@@ -99,8 +99,17 @@ impl Report {
 
     /// Whether the voter has no data, and yet has a later history than `other`, which has some.
     pub(super) fn outranks_data_of(&self, other: &Report) -> bool {
-        let end = |report: &Report| report.status.as_ref().map(|status| status.history_end);
-        !self.has_data() && other.has_data() && end(self) > end(other)
+        !self.has_data() && other.has_data() && self.history_end() > other.history_end()
+    }
+
+    /// Where the voter's own history ends; `None` without a status.
+    pub(super) fn history_end(&self) -> Option<HistoryEnd> {
+        self.status.as_ref().map(|status| status.history_end)
+    }
+
+    /// Whether the voter is intact, and may have data of the ensemble with this id.
+    pub(super) fn has_data_of(&self, ensemble: Option<EnsembleId>) -> bool {
+        self.is_intact() && self.has_data() && !self.brings_data_to(ensemble)
     }
 
     /// Whether the voter has data that did not come from the ensemble with this id.

@@ -213,15 +213,34 @@ fn without_status(mut input: Input) -> Input {
 }
 
 #[test]
-fn a_newcomer_follows_at_once_beside_a_java_voter() {
-    let follows_beside = |follower| {
-        let mut member = started(1, three_voters(), Integrity::Joining, DATA);
+fn beside_a_java_voter_a_newcomer_follows_a_later_history() {
+    let follows = |own, follower| {
+        let mut member = started(1, three_voters(), Integrity::Joining, own);
         feed(&mut member, 0, [follower, report(3, Leading, earlier(Integrity::Intact, UNUSED))]);
         member.learner().is_some()
     };
     let follower = || report(2, Following, earlier(Integrity::Intact, UNUSED));
-    assert!(follows_beside(without_status(follower())));
-    assert!(!follows_beside(follower()));
+    let later_data = HistoryEnd { peer_epoch: 2, zxid: Zxid::new(2, 5) };
+    assert!(follows(DATA, without_status(follower())));
+    assert!(!follows(later_data, without_status(follower())));
+    assert!(!follows(DATA, follower()));
+}
+
+#[test]
+fn no_member_gives_way_if_a_silent_one_may_have_data() {
+    let gives_way_after = |silent| {
+        let five_voters = Quorums::new(Verifier::majority((1..=5).map(ServerId)).unwrap());
+        let mut member = started(3, five_voters, Integrity::Intact, UNUSED);
+        let current =
+            |integrity, end| Status { supports_forwarding: true, ..earlier(integrity, end) };
+        feed(&mut member, 0, [report(2, Looking, current(Integrity::Intact, silent))]);
+        let unused = |from| report(from, Looking, current(Integrity::Intact, UNUSED));
+        let offer = report(1, Looking, current(Integrity::Joining, DATA));
+        let outputs = feed(&mut member, 60_000, [offer, unused(4), unused(5)]);
+        outputs.iter().any(|output| matches!(output, Output::Disk(DiskCommand::BeginRepair(_))))
+    };
+    assert!(gives_way_after(UNUSED));
+    assert!(!gives_way_after(HistoryEnd { zxid: Zxid::new(1, 1), ..UNUSED }));
 }
 
 #[test]

@@ -243,8 +243,8 @@ fn of_member(metrics: &Metrics, events: &Events, status: &Status, notice: &membe
         member::Notice::KeepsData { leader } => {
             let text = format!(
                 "Not following server {leader}: it leads an ensemble that has never had a node, and \
-                 would replace the data of this server. A voter of an earlier release does not give \
-                 way. Upgrade it before a client connects, or this data is set aside"
+                 would replace the data of this server. Before a client connects, start every voter, and \
+                 upgrade those that run Java or an earlier release. Otherwise this data is set aside"
             );
             log_event!(events, Election, Warning, "{text}");
             status.set_wait_reason(Some(text));
