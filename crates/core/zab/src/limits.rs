@@ -29,8 +29,11 @@ pub struct Limits {
     /// How much of what is written may wait in memory for a learner that joins, bytes. It gets the
     /// rest from the log.
     pub backlog_max_bytes: usize,
-    /// Always synchronize by snapshot (`zookeeper.forceSnapshotSync`).
+    /// Synchronize by snapshot even if the log would do (`zookeeper.forceSnapshotSync`).
     pub force_snapshot: bool,
+    /// Whether a forced snapshot replaces a voter's own tree only after a quorum has checked the
+    /// leader's. Only tests turn it off, to stage what a purged log does.
+    pub spare_witnesses: bool,
     /// Whether clients stay connected through an election (`oxkeeper.keepClients`). As a leader the
     /// server then logs each reconnect of a session.
     pub keeps_clients: bool,
@@ -79,6 +82,7 @@ impl Default for Limits {
             diff_syncs_max: 100,
             backlog_max_bytes: 8 << 20,
             force_snapshot: false,
+            spare_witnesses: true,
             keeps_clients: false,
         }
     }

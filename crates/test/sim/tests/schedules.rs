@@ -108,6 +108,7 @@ schedules! {
     diverged_during_backoff
     diverged_follower
     diverged_leader
+    diverged_leader_forced
     diverged_leader_forgets
     diverged_leader_restart
     diverged_leader_snapshot

@@ -44,13 +44,21 @@ impl Leader {
             SnapshotUse::Always
         } else if self.doubts.is_disputed {
             SnapshotUse::LastResort
-        } else if self.limits.force_snapshot {
+        } else if self.limits.force_snapshot && !self.is_needed_as_witness(peer, last) {
             SnapshotUse::Always
         } else if self.is_checked_by_quorum() {
             SnapshotUse::IfCheaper
         } else {
             SnapshotUse::IfMuchCheaper
         }
+    }
+
+    /// Whether this learner, which ends at `last`, has a tree that still has to check the leader's.
+    fn is_needed_as_witness(&self, peer: &Peer, last: Zxid) -> bool {
+        let is_oxkeeper = peer.identity.is_some_and(|identity| identity.extension.is_some());
+        let has_own_tree = last > Zxid::ZERO
+            && peer.counted_as().is_some_and(|voter| !self.doubts.copies.contains(&voter));
+        self.limits.spare_witnesses && is_oxkeeper && has_own_tree && !self.is_checked_by_quorum()
     }
 
     /// Whether a quorum of independent trees checks this one. A follower that serves compares the

@@ -145,6 +145,7 @@ impl World {
                 && !(self.knobs.java_like && id == ServerId(1)),
             backlog_max_bytes: self.knobs.backlog_max_bytes,
             force_snapshot: self.knobs.force_snapshot,
+            spare_witnesses: self.knobs.spare_witnesses,
             epoch_wait_max_ms: self.knobs.epoch_wait_max_ms,
             keeps_clients: self.knobs.keep_clients && !(self.knobs.java_like && id == ServerId(1)),
             ..Limits::default()
