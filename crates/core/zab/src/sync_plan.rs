@@ -82,6 +82,11 @@ impl SyncPlan {
         }
     }
 
+    /// Whether the learner gets a tree that has had a transaction, and so may be wrong.
+    pub(crate) fn copies_tree(self) -> bool {
+        matches!(self, SyncPlan::Snap { zxid } if zxid > Zxid::ZERO)
+    }
+
     /// What a learner is sent under this plan, up to `end`.
     pub fn items(&self, end: Zxid) -> impl Iterator<Item = Item> + use<> {
         let begin = match *self {

@@ -56,6 +56,8 @@ pub struct Leader {
     /// The id for an ensemble that has none yet.
     pub(super) new_ensemble_id: u64,
     pub(super) doubts: Doubts,
+    /// The voters that were sent a snapshot, and have not reported themselves as a copy yet.
+    pub(super) unreported_copies: BTreeSet<ServerId>,
     pub(super) heartbeat: Option<HeartbeatTimer>,
     /// Whether the own current epoch is durable.
     pub(super) own_epoch_durable: bool,
@@ -172,6 +174,7 @@ impl Leader {
             ensemble: None,
             new_ensemble_id: 0,
             doubts: Doubts::default(),
+            unreported_copies: BTreeSet::new(),
             heartbeat: HeartbeatTimer::start(now_ms, limits.heartbeat_timeout_ms),
             own_epoch_durable: false,
             own_unacked: Unacked::default(),

@@ -22,6 +22,7 @@ pub(crate) struct Doubts {
 
 impl Leader {
     pub(crate) fn set_doubts(&mut self, doubts: Doubts) {
+        self.unreported_copies.retain(|voter| !doubts.copies.contains(voter));
         self.doubts = doubts;
     }
 
@@ -34,8 +35,7 @@ impl Leader {
     /// The plan for a learner that ends at `last`; `None` if it would copy a disputed tree.
     pub(super) fn plan(&self, peer: &Peer, last: Zxid, history: &dyn History) -> Option<SyncPlan> {
         let plan = SyncPlan::choose(last, self.committed, history, self.snapshot_use(peer, last));
-        let copies_tree = matches!(plan, SyncPlan::Snap { zxid } if zxid > Zxid::ZERO);
-        if copies_tree && self.doubts.is_disputed { None } else { Some(plan) }
+        if plan.copies_tree() && self.doubts.is_disputed { None } else { Some(plan) }
     }
 
     fn snapshot_use(&self, peer: &Peer, last: Zxid) -> SnapshotUse {
@@ -55,19 +55,25 @@ impl Leader {
 
     /// Whether this learner, which ends at `last`, has a tree that still has to check the leader's.
     fn is_needed_as_witness(&self, peer: &Peer, last: Zxid) -> bool {
-        let is_oxkeeper = peer.identity.is_some_and(|identity| identity.extension.is_some());
-        let has_own_tree = last > Zxid::ZERO
-            && peer.counted_as().is_some_and(|voter| !self.doubts.copies.contains(&voter));
-        self.limits.spare_witnesses && is_oxkeeper && has_own_tree && !self.is_checked_by_quorum()
+        self.limits.spare_witnesses
+            && last > Zxid::ZERO
+            && self.is_witness(peer)
+            && !self.is_checked_by_quorum()
     }
 
     /// Whether a quorum of independent trees checks this one. A follower that serves compares the
     /// digest of every transaction with its own tree.
     fn is_checked_by_quorum(&self) -> bool {
-        let has_own_tree = |server: ServerId| !self.doubts.copies.contains(&server);
-        has_own_tree(self.me)
-            && self.is_quorum_with_me(|_, peer| {
-                peer.stage == Stage::Serving && peer.counted_as().is_some_and(has_own_tree)
-            })
+        !self.doubts.copies.contains(&self.me)
+            && self
+                .is_quorum_with_me(|_, peer| peer.stage == Stage::Serving && self.is_witness(peer))
+    }
+
+    /// Whether this learner is an Oxkeeper voter whose tree is no unconfirmed copy.
+    fn is_witness(&self, peer: &Peer) -> bool {
+        let is_copy =
+            |voter| self.doubts.copies.contains(&voter) || self.unreported_copies.contains(&voter);
+        peer.identity.is_some_and(|identity| identity.extension.is_some())
+            && peer.counted_as().is_some_and(|voter| !is_copy(voter))
     }
 }

@@ -46,6 +46,9 @@ impl Leader {
         // since lost its disk and connects as an observer.
         if let Some(identity) = peer.identity {
             self.acked.remove(&identity.server);
+            if plan.copies_tree() && self.quorums.is_voter(identity.server) {
+                self.unreported_copies.insert(identity.server);
+            }
         }
         for item in plan.items(end) {
             self.send(learner, item);

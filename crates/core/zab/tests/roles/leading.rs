@@ -3,7 +3,8 @@ use proto::{ServerId, Zxid};
 use zab::disk::{DiskCommand, Durable};
 use zab::leader::{Closed, Ended, Input, Item, Leader, LearnerId, Output};
 use zab::wire::{
-    CUMULATIVE_ACKS_VERSION, ConfigText, FromLeader, FromLearner, LearnerInfo, Payload,
+    CUMULATIVE_ACKS_VERSION, ConfigText, Extension, FromLeader, FromLearner, LearnerInfo, Payload,
+    Upstream,
 };
 use zab::{Epoch, Limits, PeerMisbehaved};
 
@@ -440,4 +441,46 @@ fn the_acks_of_one_read_commit_in_one_step() {
     let mut got = script.feed(Input::Packets(A, acks));
     got.retain(|output| matches!(output, Output::Commit { .. }));
     assert_eq!(got, [Output::Commit { upto: Zxid::new(2, 3) }]);
+}
+
+fn oxkeeper() -> Extension {
+    Extension {
+        heartbeat_timeout_ms: 0,
+        ensemble: None,
+        supports_transfer: true,
+        supports_read_barrier: true,
+        upstream: Upstream::default(),
+        has_access_control: true,
+        supports_early_commit: true,
+        history: None,
+    }
+}
+
+/// Whether the second follower gets a forced snapshot, once the first one serves.
+fn is_snapshot_forced_after(first: Option<Extension>, first_last: Zxid) -> bool {
+    let mut script = Script::with(Limits { force_snapshot: true, ..Limits::default() });
+    let introduce = |script: &mut Script, learner, server, extension| {
+        script.feed(Input::Connected(learner));
+        let info = LearnerInfo { extension, ..info(server) };
+        script.hear(learner, FromLearner::FollowerInfo { accepted_epoch: Epoch(1), info });
+    };
+    introduce(&mut script, A, 1, first);
+    script.feed(Input::Durable(Durable::AcceptedEpoch(Epoch(2))));
+    script.hear(A, ack_epoch(1, first_last));
+    script.feed(Input::Durable(Durable::CurrentEpoch(Epoch(2))));
+    script.hear(A, ack(Zxid::new(2, 0)));
+    assert_eq!(script.leader.established(), Some(Epoch(2)));
+    introduce(&mut script, B, 2, Some(oxkeeper()));
+    script.hear(B, ack_epoch(1, LAST));
+    script.leader.is_sending_snapshot(B)
+}
+
+#[test]
+fn a_forced_snapshot_waits_until_a_witness_has_checked_the_tree() {
+    assert!(is_snapshot_forced_after(Some(oxkeeper()), LAST));
+    assert!(
+        !is_snapshot_forced_after(Some(oxkeeper()), Zxid::ZERO),
+        "the first follower is a copy"
+    );
+    assert!(!is_snapshot_forced_after(None, LAST), "the first follower runs Java");
 }

@@ -90,6 +90,11 @@ fn the_old_tree_goes_before_the_new_one_comes() {
     ensemble.stop(3).unwrap();
     ensemble.start(3).unwrap();
     ensemble.wait_until_equal().unwrap();
+    let said = ensemble.output(3);
+    assert!(
+        said.rsplit("Starting oxkeeper").next().unwrap().contains("received the leader's snapshot"),
+        "{said}"
+    );
     assert!(peak_mb(&ensemble, 3) < 2 * TREE_MB);
 }
 
