@@ -56,7 +56,7 @@ pub struct Leader {
     /// The id for an ensemble that has none yet.
     pub(super) new_ensemble_id: u64,
     pub(super) doubts: Doubts,
-    /// The voters that were sent a snapshot, and have not reported themselves as a copy yet.
+    /// The voters that were last synchronized by snapshot, and have not reported themselves as a copy yet.
     pub(super) unreported_copies: BTreeSet<ServerId>,
     pub(super) heartbeat: Option<HeartbeatTimer>,
     /// Whether the own current epoch is durable.

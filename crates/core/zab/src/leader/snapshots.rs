@@ -64,16 +64,18 @@ impl Leader {
     /// Whether a quorum of independent trees checks this one. A follower that serves compares the
     /// digest of every transaction with its own tree.
     fn is_checked_by_quorum(&self) -> bool {
+        let is_fresh_copy = |voter| self.unreported_copies.contains(&voter);
         !self.doubts.copies.contains(&self.me)
-            && self
-                .is_quorum_with_me(|_, peer| peer.stage == Stage::Serving && self.is_witness(peer))
+            && self.is_quorum_with_me(|_, peer| {
+                peer.stage == Stage::Serving
+                    && self.is_witness(peer)
+                    && !peer.counted_as().is_some_and(is_fresh_copy)
+            })
     }
 
-    /// Whether this learner is an Oxkeeper voter whose tree is no unconfirmed copy.
+    /// Whether this learner is an Oxkeeper voter that has reported no unconfirmed copy.
     fn is_witness(&self, peer: &Peer) -> bool {
-        let is_copy =
-            |voter| self.doubts.copies.contains(&voter) || self.unreported_copies.contains(&voter);
         peer.identity.is_some_and(|identity| identity.extension.is_some())
-            && peer.counted_as().is_some_and(|voter| !is_copy(voter))
+            && peer.counted_as().is_some_and(|voter| !self.doubts.copies.contains(&voter))
     }
 }

@@ -48,6 +48,8 @@ impl Leader {
             self.acked.remove(&identity.server);
             if plan.copies_tree() && self.quorums.is_voter(identity.server) {
                 self.unreported_copies.insert(identity.server);
+            } else {
+                self.unreported_copies.remove(&identity.server);
             }
         }
         for item in plan.items(end) {

@@ -81,6 +81,8 @@ fn java_servers_and_observers_get_it_from_the_log_too() {
 fn the_old_tree_goes_before_the_new_one_comes() {
     const TREE_MB: usize = 200;
     let options = workload::options([Ox; 3]).property("zookeeper.forceSnapshotSync", true);
+    // After an election on a busy machine, the leader would send its log instead.
+    let options = options.config("oxkeeper.heartbeatTimeoutMs", 0);
     let mut ensemble = start_led_by_second(&with_long_limits(options));
     let (mut client, data) = (ensemble.client(LEADER).unwrap(), vec![b'x'; MB]);
     for node in 0..TREE_MB {
