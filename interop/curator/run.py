@@ -35,8 +35,14 @@ def patch_races(folder: str, libraries: str) -> None:
             raise peers.PeerMissing(f"{command[0]} failed on {HERE / 'races'}: see its errors above")
 
 
-def properties(_kind, folder, _port_range):
-    return {"java.io.tmpdir": folder, "build.test.dir": folder}
+def properties(_kind, folder, port_range):
+    count = (suites.LAST_PORT - suites.FIRST_PORT) // suites.PORT_RANGES
+    return {
+        "java.io.tmpdir": folder,
+        "build.test.dir": folder,
+        "oxkeeper.firstPort": suites.FIRST_PORT + (port_range - 1) * count,
+        "oxkeeper.portCount": count,
+    }
 
 
 if __name__ == "__main__":

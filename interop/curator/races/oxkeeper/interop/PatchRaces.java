@@ -9,13 +9,16 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.asm.MemberSubstitution;
+import net.bytebuddy.dynamic.DynamicType;
+import net.bytebuddy.implementation.MethodCall;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.test.InstanceSpec;
 import org.apache.zookeeper.OrderedExpiry;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * Writes copies of the tests that race with their own client, on any server, into the folder that is the
- * argument. Only the racing calls are replaced; assertions and timeouts stay as they are.
+ * Writes copies of the tests that race with their own client or for ports, on any server, into the folder that
+ * is the argument. Only the racing calls are replaced; assertions and timeouts stay as they are.
  */
 public final class PatchRaces {
     private PatchRaces() {}
@@ -23,23 +26,31 @@ public final class PatchRaces {
     public static void main(String[] args) throws IOException, ReflectiveOperationException {
         File folder = new File(args[0]);
         Method getTestable = OrderedExpiry.class.getMethod("getTestable", ZooKeeper.class);
-        replaceCalls("locks.TestInterProcessMutexBase", getTestable, folder);
+        replaceCalls("recipes.locks.TestInterProcessMutexBase", folder, getTestable);
         Method start = ConnectedStart.class.getMethod("start", CuratorFramework.class);
-        replaceCalls("shared.TestSharedCount", start, folder);
+        replaceCalls("recipes.shared.TestSharedCount", folder, start);
         // The listening clients of testMultiClients start in this anonymous class.
-        replaceCalls("shared.TestSharedCount$1", start, folder);
+        replaceCalls("recipes.shared.TestSharedCount$1", folder, start);
+        Method getConfig = TrackedConfig.class.getMethod("getConfig", CuratorFramework.class);
+        replaceCalls("imps.TestReconfiguration", folder, start, getConfig);
+        new ByteBuddy()
+                .redefine(InstanceSpec.class)
+                .method(named("getRandomPort"))
+                .intercept(MethodCall.invoke(OwnPorts.class.getMethod("next")))
+                .make()
+                .saveIn(folder);
     }
 
     /** Turns each {@code object.name()} in the test into a call of the static {@code name(object)}. */
-    private static void replaceCalls(String test, Method replacement, File folder)
+    private static void replaceCalls(String test, File folder, Method... replacements)
             throws IOException, ClassNotFoundException {
-        new ByteBuddy()
-                .redefine(Class.forName("org.apache.curator.framework.recipes." + test))
-                .visit(MemberSubstitution.relaxed()
-                        .method(named(replacement.getName()).and(isDeclaredBy(replacement.getParameterTypes()[0])))
-                        .replaceWith(replacement)
-                        .on(any()))
-                .make()
-                .saveIn(folder);
+        DynamicType.Builder<?> copy = new ByteBuddy().redefine(Class.forName("org.apache.curator.framework." + test));
+        for (Method replacement : replacements) {
+            copy = copy.visit(MemberSubstitution.relaxed()
+                    .method(named(replacement.getName()).and(isDeclaredBy(replacement.getParameterTypes()[0])))
+                    .replaceWith(replacement)
+                    .on(any()));
+        }
+        copy.make().saveIn(folder);
     }
 }
