@@ -9,6 +9,9 @@ import java.net.ServerSocket;
  *
  * <p>Curator asks the system for any free port and closes it again. The system can then give the same port to
  * another server of the ensemble, or to another process, before its server has started.
+ *
+ * <p>The ports descend, because {@code EnsembleTracker} sorts servers by port. With ascending ones, a test's own
+ * connection string would equal the tracker's, and comparing the two would check nothing.
  */
 public final class OwnPorts {
     private static final int FIRST = Integer.getInteger("oxkeeper.firstPort");
@@ -20,7 +23,7 @@ public final class OwnPorts {
 
     public static synchronized int next() {
         for (int attempt = 0; attempt < COUNT; attempt++) {
-            int port = FIRST + tried++ % COUNT;
+            int port = FIRST + COUNT - 1 - tried++ % COUNT;
             if (isFree(port)) {
                 return port;
             }

@@ -9,7 +9,7 @@ import org.apache.curator.framework.api.GetConfigBuilder;
  * Reads the configuration only after the client's {@code EnsembleTracker} has handled the events received so far.
  *
  * <p>{@code TestReconfiguration} compares its own read with the tracker's, which runs on the event thread. The
- * latch that should order them is already open: the first configuration opens it, because it lists the servers
+ * latch that should order them is already open: the first configuration opens it whenever it lists the servers
  * in another order than the connection string.
  */
 public final class TrackedConfig {
@@ -18,7 +18,8 @@ public final class TrackedConfig {
     private TrackedConfig() {}
 
     public static GetConfigBuilder getConfig(CuratorFramework client) throws Exception {
-        // Callbacks run in order. Before the first, the tracker has sent its read; before the second, it has the reply.
+        // On one connection, callbacks run in order. Before the first, the tracker has sent its read;
+        // before the second, it has the reply.
         awaitRoundTrip(client);
         awaitRoundTrip(client);
         return client.getConfig();
