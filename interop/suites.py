@@ -214,15 +214,20 @@ class Run:
                     print(f"-- {path.name}\n{path.read_text(errors='replace')}", flush=True)
 
 
-def take_port_ranges(count):
-    """Numbers of port ranges, as Apache's tests divide them, with a socket in each: another run at the
-    same time finds it there and takes the next range."""
+def ports_of(number: int) -> range:
+    """The ports of one range, as Apache's tests divide them."""
     size = (LAST_PORT - FIRST_PORT) // PORT_RANGES
+    return range(FIRST_PORT + (number - 1) * size, FIRST_PORT + number * size)
+
+
+def take_port_ranges(count):
+    """Numbers of port ranges, with a socket in each: another run at the same time finds it there and
+    takes the next range."""
     guards = {}
     for number in range(1, PORT_RANGES + 1):
         guard = socket.socket()
         try:
-            guard.bind(("127.0.0.1", FIRST_PORT + (number - 1) * size))
+            guard.bind(("127.0.0.1", ports_of(number).start))
             guards[number] = guard
         except OSError:
             guard.close()

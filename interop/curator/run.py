@@ -36,12 +36,12 @@ def patch_races(folder: str, libraries: str) -> None:
 
 
 def properties(_kind, folder, port_range):
-    count = (suites.LAST_PORT - suites.FIRST_PORT) // suites.PORT_RANGES
+    ports = suites.ports_of(port_range)
     return {
         "java.io.tmpdir": folder,
         "build.test.dir": folder,
-        "oxkeeper.firstPort": suites.FIRST_PORT + (port_range - 1) * count,
-        "oxkeeper.portCount": count,
+        "oxkeeper.firstPort": ports.start,
+        "oxkeeper.portCount": len(ports),
     }
 
 
