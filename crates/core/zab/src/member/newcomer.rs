@@ -1,7 +1,7 @@
 //! A newcomer brings data, such as a restored backup, to an ensemble that has never had a node.
 //!
 //! The servers without data give way, and the newcomer stays out until they have. Java never gives way,
-//! so beside a Java voter the later history wins, even if it is empty.
+//! so beside a Java voter it stays out until that one is upgraded, or the ensemble has data of its own.
 
 use proto::ServerId;
 
@@ -25,14 +25,19 @@ impl Member {
         };
         let may_elect =
             |voter| voter != self.me && !self.peers.last(voter).is_some_and(withholds_vote);
-        let can_data_win = || {
-            !self.has_java_voter()
-                || candidate.history_end() < Some(self.recovered.position.history_end())
-        };
         is_newcomer
-            && candidate.should_give_way()
-            && can_data_win()
+            && (candidate.should_give_way() || self.is_java_leader_without_data(candidate))
             && (candidate.state == ServerState::Leading || self.quorums.is_quorum(may_elect))
+    }
+
+    /// Java does not report whether it has had a node, so the other members answer for its ensemble.
+    fn is_java_leader_without_data(&self, candidate: &Report) -> bool {
+        let members =
+            || self.peers.all().filter(|report| report.status.is_some() && report.is_intact());
+        candidate.status.is_none()
+            && candidate.state == ServerState::Leading
+            && members().next().is_some()
+            && members().all(Report::should_give_way)
     }
 
     /// The leader without data that this newcomer may wait for in vain, because of Java or an
@@ -45,14 +50,14 @@ impl Member {
         (has_earlier_release || self.has_java_voter()).then_some(leader)
     }
 
-    /// Whether `report` votes for or follows a server to which this one would lose its data.
-    pub(super) fn is_vote_against_data(&self, from: ServerId, report: &Report) -> bool {
+    /// Whether `voter` votes for or follows a server to which this one would lose its data.
+    pub(super) fn is_vote_against_data(&self, voter: ServerId) -> bool {
+        let Some(report) = self.peers.last(voter) else { return false };
         let Some((candidate, end)) = report.vote else { return false };
         // A lower vote loses anyway, and its round has to count.
         let can_win =
             report.state != ServerState::Looking || end > self.recovered.position.history_end();
-        let candidate = if candidate == from { Some(report) } else { self.peers.last(candidate) };
-        can_win && candidate.is_some_and(|candidate| self.keeps_data_from(candidate))
+        can_win && self.peers.last(candidate).is_some_and(|report| self.keeps_data_from(report))
     }
 
     /// Whether this server may be superseded once the other voters have answered.

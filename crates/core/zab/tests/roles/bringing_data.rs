@@ -212,18 +212,40 @@ fn without_status(mut input: Input) -> Input {
     input
 }
 
+/// The history of a server that has had a node, and outranks `DATA`.
+const USED: HistoryEnd = HistoryEnd { peer_epoch: 1, zxid: Zxid(0x1_0000_0001) };
+
 #[test]
-fn beside_a_java_voter_a_newcomer_follows_a_later_history() {
-    let follows = |own, follower| {
-        let mut member = started(1, three_voters(), Integrity::Joining, own);
-        feed(&mut member, 0, [follower, report(3, Leading, earlier(Integrity::Intact, UNUSED))]);
-        member.learner().is_some()
-    };
-    let follower = || report(2, Following, earlier(Integrity::Intact, UNUSED));
-    let later_data = HistoryEnd { peer_epoch: 2, zxid: Zxid::new(2, 5) };
-    assert!(follows(DATA, without_status(follower())));
-    assert!(!follows(later_data, without_status(follower())));
-    assert!(!follows(DATA, follower()));
+fn beside_a_java_voter_a_newcomer_follows_only_an_ensemble_with_data() {
+    for (java, first) in [(2, 2), (2, 3), (3, 2), (3, 3)] {
+        let reports = |end| {
+            let in_order = if first == 2 { [2, 3] } else { [3, 2] };
+            in_order.map(|from| {
+                let state = if from == 3 { Leading } else { Following };
+                let status =
+                    Status { supports_forwarding: true, ..earlier(Integrity::Intact, end) };
+                let input = report(from, state, status);
+                if from == java { without_status(input) } else { input }
+            })
+        };
+        let mut member = started(1, three_voters(), Integrity::Joining, DATA);
+        let outputs = feed(&mut member, 2000, reports(UNUSED));
+        assert!(member.learner().is_none(), "server {java} runs Java");
+        assert!(outputs.contains(&Output::Notice(Notice::KeepsData { leader: ServerId(3) })));
+        feed(&mut member, 3000, reports(USED).into_iter().chain(reports(USED)));
+        assert!(member.learner().is_some(), "server {java} runs Java");
+    }
+}
+
+#[test]
+fn a_newcomer_follows_a_java_leader_if_any_member_has_data() {
+    let five_voters = Quorums::new(Verifier::majority((1..=5).map(ServerId)).unwrap());
+    let mut member = started(1, five_voters, Integrity::Joining, DATA);
+    let from = |server, state, end| report(server, state, earlier(Integrity::Intact, end));
+    let java = |server, state| without_status(from(server, state, USED));
+    let lagging = from(2, Looking, UNUSED);
+    feed(&mut member, 0, [lagging, from(4, Following, USED), java(5, Following), java(3, Leading)]);
+    assert!(member.learner().is_some());
 }
 
 #[test]
