@@ -32,7 +32,7 @@ pub struct Limits {
     /// Synchronize by snapshot even if the log would do (`zookeeper.forceSnapshotSync`).
     pub force_snapshot: bool,
     /// Whether a forced snapshot replaces a voter's own tree only after a quorum has checked the
-    /// leader's. Only tests turn it off, to stage what a purged log does.
+    /// leader's. Without digests no voter can check it.
     pub spare_witnesses: bool,
     /// Whether clients stay connected through an election (`oxkeeper.keepClients`). As a leader the
     /// server then logs each reconnect of a session.

@@ -311,6 +311,7 @@ pub(super) fn member_settings(config: &Config) -> member::Settings {
             snap_syncs_max: tuning.snap_syncs_max.unwrap_or(defaults.limits.snap_syncs_max),
             diff_syncs_max: tuning.diff_syncs_max.unwrap_or(defaults.limits.diff_syncs_max),
             force_snapshot: tuning.force_snapshot_sync,
+            spare_witnesses: config.tree.digest,
             heartbeat_timeout_ms: config.extensions.heartbeat_timeout_ms,
             stall_detection: config.extensions.stall_detection,
             initial_counter: tuning.initial_zxid_counter,

@@ -101,6 +101,22 @@ fn the_old_tree_goes_before_the_new_one_comes() {
 }
 
 #[test]
+fn without_digests_no_voter_is_spared_a_forced_snapshot() {
+    let options = workload::options([Ox; 2])
+        .property("zookeeper.forceSnapshotSync", true)
+        .property("zookeeper.digest.enabled", false);
+    let mut ensemble = start_led_by_second(&options);
+    ensemble.client(LEADER).unwrap().create("/a", b"", 0).unwrap();
+    ensemble.stop(1).unwrap();
+    ensemble.start(1).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    let leader = ensemble.wait_for_leader().unwrap();
+    let said = ensemble.output(if leader == 1 { 2 } else { 1 });
+    let since_election = said.rsplit("LOOKING for a leader").next().unwrap();
+    assert!(since_election.contains("received the leader's snapshot"), "{said}");
+}
+
+#[test]
 fn an_observer_with_a_full_disk_steps_back_and_returns() {
     let mut ensemble = start_led_by_second(&workload::options([Ox; 2]).observers([Ox]));
     ensemble.limit_files(3, Some(MB as u64)).unwrap();
