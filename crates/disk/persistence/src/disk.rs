@@ -271,7 +271,8 @@ impl Disk {
 
     fn install(&mut self, upto: Zxid, origin: SnapshotOrigin) -> Result<(), ExecuteError> {
         self.begin_log();
-        if let Some(keep) = self.how_to_keep(origin)
+        let keep = self.how_to_keep(origin);
+        if let Some(keep) = keep
             && let Some(incoming) = &mut self.incoming
         {
             let folders = incoming.keep_old_history(keep, OUTSIDE_DATA).map_err(classify_error)?;
@@ -282,8 +283,11 @@ impl Disk {
                 }
             }
         }
-        // The leader's history may diverge from this one at any point that is not committed.
-        self.begin_replacement(self.state.state().committed.min(upto))?;
+        // The leader's history may diverge from this one at any point that is not committed, and from
+        // another ensemble's at any point.
+        let is_other = matches!(keep, Some(Keep::SetAside));
+        let common = if is_other { Zxid::ZERO } else { self.state.state().committed.min(upto) };
+        self.begin_replacement(common)?;
         // Before the files change, so that no crash makes a witness of a copy.
         if origin.leader.is_some() {
             self.state.set_copy_of(origin.leader).map_err(classify_error)?;

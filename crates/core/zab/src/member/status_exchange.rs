@@ -43,8 +43,9 @@ impl Member {
         let report = Report::of(&notification);
         let ensemble = self.own_ensemble();
         let is_foreign = |report: &Report| EnsembleId::conflict(report.ensemble(), ensemble);
-        let mut is_ignored = self.is_barred(now_ms, from, &notification)
+        let is_ignored = self.is_barred(now_ms, from, &notification)
             || (self.repairs.is_paused(now_ms) && report.state != ServerState::Looking)
+            || self.is_vote_against_data(from, &report)
             || report.vote.is_some_and(|(_, end)| self.predates_recovery(end))
             || is_foreign(&report)
             || self.peers.last(notification.leader).is_some_and(is_foreign);
@@ -74,7 +75,6 @@ impl Member {
                 self.probe.restart(now_ms);
             }
             self.peers.record(now_ms, from, report);
-            is_ignored |= self.is_vote_against_data(from);
             if !is_ignored {
                 self.record_health(now_ms, from, &notification, history);
             }

@@ -113,6 +113,25 @@ fn a_crash_neither_loses_the_old_files_nor_hides_the_copy() {
 }
 
 #[test]
+fn the_transactions_of_another_history_are_not_missed_in_the_leaders() {
+    let (vfs, mut disk) = ten_writes();
+    let (own, leaders) = (Zxid::new(1, 11), Zxid::new(2, 1));
+    disk.append(own, &error_txn(own)).unwrap();
+    disk.commit().unwrap();
+    disk.checkpoint(own);
+    let StorageCommand::Install { zxid, origin, .. } = receive(&vfs, &mut disk, true) else {
+        unreachable!()
+    };
+    disk.append(leaders, &error_txn(leaders)).unwrap();
+    disk.commit().unwrap();
+    let install = StorageCommand::Install { zxid, upto: leaders, committed: leaders, origin };
+    disk.execute(install).unwrap();
+    disk.execute(StorageCommand::CurrentEpoch(Epoch(2))).unwrap();
+    let (_, recovered, last) = start(&vfs);
+    assert_eq!((recovered.integrity, last), (Integrity::Intact, leaders));
+}
+
+#[test]
 fn repairs_that_do_not_help_keep_the_first_files() {
     let (vfs, mut disk) = ten_writes();
     let reason =
