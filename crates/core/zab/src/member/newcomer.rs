@@ -1,7 +1,7 @@
 //! A newcomer brings data, such as a restored backup, to an ensemble that has never had a node.
 //!
 //! The servers without data give way, and the newcomer stays out until they have. Java never gives way,
-//! so beside a Java voter it stays out until that one is upgraded, or the ensemble has data of its own.
+//! so beside a Java voter the data has to win an election with its later history.
 
 use proto::ServerId;
 
@@ -16,28 +16,42 @@ impl Member {
     /// It follows no such leader. It withholds its vote only if the others are a quorum without it,
     /// because an earlier release may not give way, and there would then be no leader at all.
     pub(super) fn keeps_data_from(&self, candidate: &Report) -> bool {
-        let is_newcomer = matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
-            && self.has_data(self.recovered.position.history_end())
-            && self.quorums.may_lead(self.me);
         let withholds_vote = |report: &Report| {
             report.integrity() == Integrity::Uninitialized
                 || report.brings_data_to(candidate.ensemble())
         };
         let may_elect =
             |voter| voter != self.me && !self.peers.last(voter).is_some_and(withholds_vote);
-        is_newcomer
-            && (candidate.should_give_way() || self.is_java_leader_without_data(candidate))
+        self.is_newcomer()
+            && candidate.should_give_way()
             && (candidate.state == ServerState::Leading || self.quorums.is_quorum(may_elect))
     }
 
-    /// Java does not report whether it has had a node, so the other members answer for its ensemble.
-    fn is_java_leader_without_data(&self, candidate: &Report) -> bool {
-        let members =
-            || self.peers.all().filter(|report| report.status.is_some() && report.is_intact());
-        candidate.status.is_none()
-            && candidate.state == ServerState::Leading
+    /// Whether this newcomer stands for election, because the ensemble has no data and Java cannot give way.
+    ///
+    /// A quorum without it must have shown earlier histories. Every quorum has a server with each
+    /// acknowledged write, so this one has forgotten none.
+    pub(super) fn stands_against_java(&self, present: &Present<'_>) -> bool {
+        let own = self.recovered.position.history_end();
+        // Only the vote of a server that looks for a leader covers its latest writes.
+        let is_behind = |report: &Report| {
+            let is_looking = report.state == ServerState::Looking;
+            report.is_intact()
+                && report.vote.is_some_and(|(candidate, end)| {
+                    (candidate, end) == (self.me, own)
+                        || end.peer_epoch < own.peer_epoch
+                        || (is_looking && end < own)
+                })
+        };
+        let members = || {
+            let reports = present.iter().map(|(_, report)| report);
+            reports.filter(|report| report.status.is_some() && report.is_intact())
+        };
+        self.is_newcomer()
+            && self.has_java_voter()
             && members().next().is_some()
             && members().all(Report::should_give_way)
+            && self.quorums.is_quorum(|voter| self.peers.last(voter).is_some_and(is_behind))
     }
 
     /// The leader without data that this newcomer may wait for in vain, because of Java or an
@@ -50,14 +64,14 @@ impl Member {
         (has_earlier_release || self.has_java_voter()).then_some(leader)
     }
 
-    /// Whether `voter` votes for or follows a server to which this one would lose its data.
-    pub(super) fn is_vote_against_data(&self, voter: ServerId) -> bool {
-        let Some(report) = self.peers.last(voter) else { return false };
+    /// Whether `report` votes for or follows a server to which this one would lose its data.
+    pub(super) fn is_vote_against_data(&self, from: ServerId, report: &Report) -> bool {
         let Some((candidate, end)) = report.vote else { return false };
         // A lower vote loses anyway, and its round has to count.
         let can_win =
             report.state != ServerState::Looking || end > self.recovered.position.history_end();
-        can_win && self.peers.last(candidate).is_some_and(|report| self.keeps_data_from(report))
+        let candidate = if candidate == from { Some(report) } else { self.peers.last(candidate) };
+        can_win && candidate.is_some_and(|candidate| self.keeps_data_from(candidate))
     }
 
     /// Whether this server may be superseded once the other voters have answered.
@@ -104,6 +118,12 @@ impl Member {
         let mut reports =
             self.quorums.voters().into_iter().filter_map(|voter| self.peers.last(voter));
         (!reports.any(|report| report.has_data_of(self.own_ensemble()))).then_some(newcomer)
+    }
+
+    fn is_newcomer(&self) -> bool {
+        matches!(self.recovered.integrity, Integrity::New | Integrity::Joining)
+            && self.has_data(self.recovered.position.history_end())
+            && self.quorums.may_lead(self.me)
     }
 
     fn has_java_voter(&self) -> bool {

@@ -25,7 +25,7 @@ struct Assessment {
     comparison: Comparison,
     /// Whether the other voters have, or can elect, a leader.
     is_dispensable: bool,
-    /// Set if the intact voters are too few, and all voters are present.
+    /// Set if the intact voters are too few and all voters are present, or for a newcomer beside Java.
     best: Option<(ServerId, HistoryEnd)>,
     waiting: Option<Notice>,
     needs_id: bool,
@@ -83,6 +83,9 @@ impl Member {
                 && superseded_by(&present, *candidate).is_none()
                 && !present.get(*candidate).is_some_and(|report| self.keeps_data_from(report))
         });
+        let candidacy = self
+            .stands_against_java(&present)
+            .then(|| (self.me, self.recovered.position.history_end()));
         let waiting = match self.leader_that_stays(&present) {
             Some(leader) => Some(Notice::KeepsData { leader }),
             None if !has_intact_quorum && best.is_none() => waiting(&present),
@@ -97,7 +100,7 @@ impl Member {
             cause: self.find_cause(&present, self.history_end(history)),
             comparison: Comparison::of(&self.verification.digests, self.own_ensemble(), &present),
             is_dispensable: quorums.is_quorum(|voter| voter != self.me && is_intact(voter)),
-            best: best.filter(|_| !has_intact_quorum),
+            best: best.filter(|_| !has_intact_quorum).or(candidacy),
             waiting,
             needs_id: self.needs_id_to_give_way(&present),
         }

@@ -9,8 +9,8 @@ use zab::election::HistoryEnd;
 use zab::integrity::{EnsembleId, Integrity};
 use zab::leader::{self, Ended, LearnerId};
 use zab::member::{Digests, Input, Member, Notice, Output, Recovered, Settings};
-use zab::wire::{ConfigText, FromLearner, Notification, Status};
-use zab::{Epoch, ZabState};
+use zab::wire::{ConfigText, FromLeader, FromLearner, Notification, Status};
+use zab::{Epoch, ZabState, learner};
 
 use super::leading::{ack, ack_epoch};
 use super::{Upto, info, position, three_voters};
@@ -212,40 +212,65 @@ fn without_status(mut input: Input) -> Input {
     input
 }
 
-/// The history of a server that has had a node, and outranks `DATA`.
-const USED: HistoryEnd = HistoryEnd { peer_epoch: 1, zxid: Zxid(0x1_0000_0001) };
+/// The history of a backup, which outranks `UNUSED`.
+const BACKUP: HistoryEnd = HistoryEnd { peer_epoch: 3, zxid: Zxid(0x3_0000_0005) };
 
 #[test]
-fn beside_a_java_voter_a_newcomer_follows_only_an_ensemble_with_data() {
-    for (java, first) in [(2, 2), (2, 3), (3, 2), (3, 3)] {
-        let reports = |end| {
-            let in_order = if first == 2 { [2, 3] } else { [3, 2] };
-            in_order.map(|from| {
-                let state = if from == 3 { Leading } else { Following };
-                let status =
-                    Status { supports_forwarding: true, ..earlier(Integrity::Intact, end) };
-                let input = report(from, state, status);
-                if from == java { without_status(input) } else { input }
-            })
-        };
-        let mut member = started(1, three_voters(), Integrity::Joining, DATA);
-        let outputs = feed(&mut member, 2000, reports(UNUSED));
-        assert!(member.learner().is_none(), "server {java} runs Java");
-        assert!(outputs.contains(&Output::Notice(Notice::KeepsData { leader: ServerId(3) })));
-        feed(&mut member, 3000, reports(USED).into_iter().chain(reports(USED)));
-        assert!(member.learner().is_some(), "server {java} runs Java");
+fn beside_a_java_voter_a_newcomer_follows_no_leader_without_data() {
+    for own in [DATA, BACKUP] {
+        let mut member = started(1, three_voters(), Integrity::Joining, own);
+        let unused = |from, state| report(from, state, earlier(Integrity::Intact, UNUSED));
+        feed(&mut member, 0, [without_status(unused(2, Following)), unused(3, Leading)]);
+        assert!(member.learner().is_none(), "{own:?}");
     }
 }
 
 #[test]
-fn a_newcomer_follows_a_java_leader_if_any_member_has_data() {
-    let five_voters = Quorums::new(Verifier::majority((1..=5).map(ServerId)).unwrap());
-    let mut member = started(1, five_voters, Integrity::Joining, DATA);
-    let from = |server, state, end| report(server, state, earlier(Integrity::Intact, end));
-    let java = |server, state| without_status(from(server, state, USED));
-    let lagging = from(2, Looking, UNUSED);
-    feed(&mut member, 0, [lagging, from(4, Following, USED), java(5, Following), java(3, Leading)]);
-    assert!(member.learner().is_some());
+fn beside_a_java_voter_a_later_backup_stands_against_an_unused_ensemble() {
+    let stands = |reports: &[Input]| {
+        let mut member = started(1, three_voters(), Integrity::Joining, BACKUP);
+        let notice = Notice::Supports { candidate: ServerId(1), zxid: BACKUP.zxid };
+        feed(&mut member, 0, reports.to_vec()).contains(&Output::Notice(notice))
+    };
+    let member = |end| report(2, Looking, earlier(Integrity::Intact, end));
+    let third = |state, end| report(3, state, earlier(Integrity::Intact, end));
+    let java = |state, end| without_status(third(state, end));
+    let used = HistoryEnd { zxid: Zxid::new(1, 1), ..UNUSED };
+    let later = HistoryEnd { zxid: Zxid::new(3, 6), ..BACKUP };
+    let same_epoch = HistoryEnd { zxid: Zxid::new(2, 1), ..BACKUP };
+    assert!(stands(&[member(UNUSED), java(Looking, UNUSED)]));
+    assert!(stands(&[member(UNUSED), java(Leading, UNUSED)]));
+    assert!(stands(&[member(UNUSED), java(Looking, same_epoch)]));
+    assert!(!stands(&[member(UNUSED), java(Leading, same_epoch)]), "it may have more by now");
+    assert!(!stands(&[member(UNUSED), java(Looking, later)]), "Java has more");
+    assert!(!stands(&[member(used), java(Looking, used)]), "the ensemble has data");
+    assert!(!stands(&[java(Looking, UNUSED)]), "no member says that there is no data");
+    assert!(!stands(&[member(UNUSED), third(Looking, UNUSED)]), "the others can give way");
+}
+
+#[test]
+fn a_copy_takes_the_whole_history_of_a_java_leader() {
+    let reported_end = |integrity| {
+        let used = HistoryEnd { zxid: Zxid::new(1, 1), ..UNUSED };
+        let mut member = started(1, three_voters(), integrity, used);
+        let java = |from, state| without_status(report(from, state, earlier(integrity, used)));
+        feed(&mut member, 0, [java(2, Following), java(3, Leading)]);
+        let hello =
+            FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: 0x10000, extension: None };
+        let inputs = [
+            Input::Learner(learner::Input::Connected),
+            Input::Learner(learner::Input::Packet(hello)),
+            Input::Durable(Durable::AcceptedEpoch(Epoch(2))),
+        ];
+        feed(&mut member, 0, inputs).into_iter().find_map(|output| match output {
+            Output::Learner(learner::Output::ToLeader(FromLearner::AckEpoch {
+                last_zxid, ..
+            })) => Some(last_zxid),
+            _ => None,
+        })
+    };
+    assert_eq!(reported_end(Integrity::Intact), Some(Zxid::new(1, 1)));
+    assert!(reported_end(Integrity::Joining).is_some_and(|end| end <= Zxid::ZERO));
 }
 
 #[test]
