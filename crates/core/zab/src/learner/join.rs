@@ -38,11 +38,8 @@ impl Learner {
         self.join.origin.leader = Some(leader);
         let Some(theirs) = extension.and_then(|extension| extension.history) else {
             // This leader cannot be asked for a snapshot, but sends everything to an empty learner.
-            // A copy may be from another ensemble, with the same zxids for other transactions.
-            let is_copy = self.promise_floor.is_some();
             self.own.take_if(|own| {
-                (is_copy && own.last > Zxid::ZERO)
-                    || (own.current == Epoch::ZERO && may_have_standalone_past(own.last, extension))
+                own.current == Epoch::ZERO && may_have_standalone_past(own.last, extension)
             });
             return;
         };

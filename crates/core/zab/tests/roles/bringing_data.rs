@@ -9,8 +9,8 @@ use zab::election::HistoryEnd;
 use zab::integrity::{EnsembleId, Integrity};
 use zab::leader::{self, Ended, LearnerId};
 use zab::member::{Digests, Input, Member, Notice, Output, Recovered, Settings};
-use zab::wire::{ConfigText, FromLeader, FromLearner, Notification, Status};
-use zab::{Epoch, ZabState, learner};
+use zab::wire::{ConfigText, FromLearner, Notification, Status};
+use zab::{Epoch, ZabState};
 
 use super::leading::{ack, ack_epoch};
 use super::{Upto, info, position, three_voters};
@@ -246,31 +246,6 @@ fn beside_a_java_voter_a_later_backup_stands_against_an_unused_ensemble() {
     assert!(!stands(&[member(used), java(Looking, used)]), "the ensemble has data");
     assert!(!stands(&[java(Looking, UNUSED)]), "no member says that there is no data");
     assert!(!stands(&[member(UNUSED), third(Looking, UNUSED)]), "the others can give way");
-}
-
-#[test]
-fn a_copy_takes_the_whole_history_of_a_java_leader() {
-    let reported_end = |integrity| {
-        let used = HistoryEnd { zxid: Zxid::new(1, 1), ..UNUSED };
-        let mut member = started(1, three_voters(), integrity, used);
-        let java = |from, state| without_status(report(from, state, earlier(integrity, used)));
-        feed(&mut member, 0, [java(2, Following), java(3, Leading)]);
-        let hello =
-            FromLeader::LeaderInfo { epoch: Epoch(2), protocol_version: 0x10000, extension: None };
-        let inputs = [
-            Input::Learner(learner::Input::Connected),
-            Input::Learner(learner::Input::Packet(hello)),
-            Input::Durable(Durable::AcceptedEpoch(Epoch(2))),
-        ];
-        feed(&mut member, 0, inputs).into_iter().find_map(|output| match output {
-            Output::Learner(learner::Output::ToLeader(FromLearner::AckEpoch {
-                last_zxid, ..
-            })) => Some(last_zxid),
-            _ => None,
-        })
-    };
-    assert_eq!(reported_end(Integrity::Intact), Some(Zxid::new(1, 1)));
-    assert!(reported_end(Integrity::Joining).is_some_and(|end| end <= Zxid::ZERO));
 }
 
 #[test]
