@@ -144,7 +144,7 @@ pub enum Notice {
         /// That leader.
         leader: ServerId,
     },
-    /// All voters are present, so this server votes for the best history although it is not intact.
+    /// No absent voter can have more, so this server votes for the best history although it is not intact.
     Supports {
         /// The server with the best history.
         candidate: ServerId,

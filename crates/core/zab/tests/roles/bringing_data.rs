@@ -216,7 +216,7 @@ fn without_status(mut input: Input) -> Input {
 const BACKUP: HistoryEnd = HistoryEnd { peer_epoch: 3, zxid: Zxid(0x3_0000_0005) };
 
 #[test]
-fn beside_a_java_voter_a_newcomer_follows_no_leader_without_data() {
+fn beside_a_java_voter_a_newcomer_follows_no_oxkeeper_leader_without_data() {
     for own in [DATA, BACKUP] {
         let mut member = started(1, three_voters(), Integrity::Joining, own);
         let unused = |from, state| report(from, state, earlier(Integrity::Intact, UNUSED));
