@@ -8,6 +8,7 @@ import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import net.bytebuddy.ByteBuddy;
+import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.MemberSubstitution;
 import net.bytebuddy.dynamic.DynamicType;
 import net.bytebuddy.implementation.MethodCall;
@@ -18,7 +19,7 @@ import org.apache.zookeeper.ZooKeeper;
 
 /**
  * Writes copies of the tests that race with their own client or for ports, on any server, into the folder that
- * is the argument. Only the racing calls are replaced; assertions and timeouts stay as they are.
+ * is the argument. Only the racing calls change; assertions and timeouts stay as they are.
  */
 public final class PatchRaces {
     private PatchRaces() {}
@@ -33,6 +34,11 @@ public final class PatchRaces {
         replaceCalls("recipes.shared.TestSharedCount$1", folder, start);
         Method getConfig = TrackedConfig.class.getMethod("getConfig", CuratorFramework.class);
         replaceCalls("imps.TestReconfiguration", folder, start, getConfig);
+        // This anonymous class is the queue of testCustomExecutor.
+        copyOf("recipes.queue.TestDistributedQueue$4")
+                .visit(Advice.to(FreshQueue.class).on(named("processWithLockSafety")))
+                .make()
+                .saveIn(folder);
         new ByteBuddy()
                 .redefine(InstanceSpec.class)
                 .method(named("getRandomPort"))
@@ -44,7 +50,7 @@ public final class PatchRaces {
     /** Turns each {@code object.name()} in the test into a call of the static {@code name(object)}. */
     private static void replaceCalls(String test, File folder, Method... replacements)
             throws IOException, ClassNotFoundException {
-        DynamicType.Builder<?> copy = new ByteBuddy().redefine(Class.forName("org.apache.curator.framework." + test));
+        DynamicType.Builder<?> copy = copyOf(test);
         for (Method replacement : replacements) {
             copy = copy.visit(MemberSubstitution.relaxed()
                     .method(named(replacement.getName()).and(isDeclaredBy(replacement.getParameterTypes()[0])))
@@ -52,5 +58,9 @@ public final class PatchRaces {
                     .on(any()));
         }
         copy.make().saveIn(folder);
+    }
+
+    private static DynamicType.Builder<?> copyOf(String test) throws ClassNotFoundException {
+        return new ByteBuddy().redefine(Class.forName("org.apache.curator.framework." + test));
     }
 }
