@@ -27,6 +27,14 @@ def write_server_users(path: pathlib.Path, users: list[str]) -> None:
     path.write_text(f"Server {{ {MODULE} {entries}; }};\n")
 
 
+def change_server_users(servers: Ensemble, path: pathlib.Path, users: list[str]) -> None:
+    """Returns when every server has reloaded the file. A broker whose login fails exits instead of trying again."""
+    write_server_users(path, users)
+    reloaded = f"Reloaded the JAAS file: {len(users)} users"
+    logs = [servers.folder / str(port) / "server.out" for port in servers.ports]
+    wait_until(lambda: all(reloaded in log.read_text() for log in logs), "the JAAS file is reloaded")
+
+
 def use_login(kafka: Kafka, user: str) -> None:
     path = kafka.folder / f"{user}.jaas"
     path.write_text(f'Client {{ {MODULE} username="{user}" password="password-of-{user}"; }};\n')
@@ -72,7 +80,7 @@ def check(kafka: Kafka, server_users: pathlib.Path) -> str:
     wait_for_progress(kafka, load)
     nodes = check_nothing_is_readable(servers)
 
-    write_server_users(server_users, ["kafka1", "kafka2"])
+    change_server_users(servers, server_users, ["kafka1", "kafka2"])
     administer(servers, "user grant kafka --sasl kafka2")
     use_login(kafka, "kafka2")
     for number in range(kafka.workers):
@@ -80,7 +88,7 @@ def check(kafka: Kafka, server_users: pathlib.Path) -> str:
         wait_until(lambda: len(kafka.worker_sessions()) == kafka.workers, "the broker is back")
         wait_for_progress(kafka, load)
     administer(servers, "user revoke kafka --sasl kafka1")
-    write_server_users(server_users, ["kafka2"])
+    change_server_users(servers, server_users, ["kafka2"])
     wait_for_progress(kafka, load)
     report = oxkeeper(servers, "access status").stdout
     expect("anonymous" in report and "kafka1" not in report and "kafka2" not in report, f"Kafka was refused: {report}")
