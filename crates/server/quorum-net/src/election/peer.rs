@@ -149,6 +149,11 @@ impl Peer {
         self.changed.notify_one();
     }
 
+    pub(super) fn reset_backoff(&self) {
+        self.lock().reset_backoff();
+        self.changed.notify_one();
+    }
+
     /// Makes `link` the peer's connection, replacing any earlier one.
     pub(super) fn offer(&self, mut link: Link) -> Offered {
         let mut state = self.lock();
@@ -191,11 +196,8 @@ impl Peer {
         state.announced = announced;
         state.wants_link = true;
         state.has_begun = true;
-        // The server is up again, so reset the backoff.
-        let backoff = state.backoff.min(BACKOFF_MIN);
-        let saved = state.backoff - backoff;
-        state.connect_at -= saved;
-        state.backoff = backoff;
+        // The server is up again.
+        state.reset_backoff();
         self.changed.notify_one();
         is_duplicate
     }
@@ -310,6 +312,13 @@ impl State {
         !self.configured.is_empty()
     }
 
+    /// Allows the next attempt as soon as [`BACKOFF_MIN`] has passed since the last one.
+    fn reset_backoff(&mut self) {
+        let backoff = self.backoff.min(BACKOFF_MIN);
+        self.connect_at -= self.backoff - backoff;
+        self.backoff = backoff;
+    }
+
     /// The addresses to try, announced ones first. Each call doubles the backoff.
     fn addresses(&mut self) -> Vec<HostPort> {
         self.backoff = (self.backoff * 2).clamp(BACKOFF_MIN, BACKOFF_MAX);
@@ -390,6 +399,17 @@ mod tests {
         assert!(!peer.callback_requested(announced(1)));
         assert!(peer.wants_link());
     }
+
+    #[test]
+    fn a_reset_ends_the_backoff_of_a_peer_that_requests_no_callback() {
+        let peer = Peer::new(ServerId(1), announced(1));
+        (0..10).for_each(|_| drop(peer.lock().addresses()));
+        peer.reset_backoff();
+        assert!(peer.lock().until_connect() <= BACKOFF_MIN);
+        peer.lock().addresses();
+        assert_eq!(peer.lock().backoff, 2 * BACKOFF_MIN);
+    }
+
     #[test]
     fn backoff_grows_until_the_peer_requests_a_callback() {
         let peer = Peer::new(ServerId(1), announced(1));

@@ -88,6 +88,12 @@ impl ElectionPort {
         self.context.peers().iter().for_each(|peer| peer.want_link());
     }
 
+    /// Ends the backoff between connection attempts to every member. Call it before a search for a
+    /// leader: a voter that has restarted does not contact observers, and may be the next leader.
+    pub fn reset_backoff(&self) {
+        self.context.peers().iter().for_each(|peer| peer.reset_backoff());
+    }
+
     /// Closes everything and joins the threads. The listeners close first: otherwise a disconnected
     /// server would reconnect and wait for a vote.
     pub fn stop(&self) {

@@ -150,6 +150,7 @@ impl Links {
                         self.end_role();
                         self.observer_backoff();
                         info!("LOOKING for a leader");
+                        self.election().reset_backoff();
                         self.history.log_thread.push(LogMessage::Drain);
                     }
                     Command::Reconfigure(view) => self.apply_view(&view),
