@@ -12,8 +12,8 @@ use crate::stream::Writer;
 /// The bounds of the exponential backoff between connection attempts.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(3);
-/// How long to wait for a callback before requesting another: Java drops its current connection on
-/// every request.
+/// How long to wait for a callback before requesting another in the same search: Java drops its
+/// current connection on every request.
 const CALLBACK_TIMEOUT: Duration = Duration::from_secs(1);
 /// While a connection is this new, a callback request is assumed to have crossed it, and a second
 /// server with the same id is rejected.
@@ -46,6 +46,8 @@ struct State {
     wants_link: bool,
     backoff: Duration,
     connect_at: Instant,
+    /// A reset of the backoff has made the next attempt due, so one in progress gives way to it.
+    is_attempt_stale: bool,
     is_known_down: bool,
     /// Link changes that have not been emitted yet.
     changes: VecDeque<Change>,
@@ -105,6 +107,7 @@ impl Peer {
             wants_link: false,
             backoff: Duration::ZERO,
             connect_at: Instant::now(),
+            is_attempt_stale: false,
             is_known_down: false,
             changes: VecDeque::new(),
             is_emitting: false,
@@ -149,9 +152,16 @@ impl Peer {
         self.changed.notify_one();
     }
 
+    /// Also ends an attempt that is older than [`BACKOFF_MIN`]: it may be in TCP's own backoff.
     pub(super) fn reset_backoff(&self) {
-        self.lock().reset_backoff();
+        let mut state = self.lock();
+        state.reset_backoff();
+        state.is_attempt_stale = state.until_connect().is_zero();
         self.changed.notify_one();
+    }
+
+    pub(super) fn is_attempt_stale(&self) -> bool {
+        self.lock().is_attempt_stale
     }
 
     /// Makes `link` the peer's connection, replacing any earlier one.
@@ -323,6 +333,7 @@ impl State {
     fn addresses(&mut self) -> Vec<HostPort> {
         self.backoff = (self.backoff * 2).clamp(BACKOFF_MIN, BACKOFF_MAX);
         self.connect_at = Instant::now() + self.backoff;
+        self.is_attempt_stale = false;
         let mut addresses = self.announced.clone();
         let others = self.configured.iter().filter(|address| !self.announced.contains(address));
         addresses.extend(others.cloned());
@@ -408,6 +419,20 @@ mod tests {
         assert!(peer.lock().until_connect() <= BACKOFF_MIN);
         peer.lock().addresses();
         assert_eq!(peer.lock().backoff, 2 * BACKOFF_MIN);
+    }
+
+    #[test]
+    fn a_reset_ends_an_old_attempt_but_no_recent_or_later_one() {
+        let peer = Peer::new(ServerId(1), announced(1));
+        peer.lock().addresses();
+        peer.lock().connect_at += Duration::from_secs(3600);
+        peer.reset_backoff();
+        assert!(!peer.is_attempt_stale());
+        peer.lock().connect_at = Instant::now();
+        peer.reset_backoff();
+        assert!(peer.is_attempt_stale());
+        peer.lock().addresses();
+        assert!(!peer.is_attempt_stale());
     }
 
     #[test]

@@ -49,7 +49,8 @@ fn connect_to(context: &Arc<ElectionContext>, peer: &Arc<Peer>, addresses: &[Hos
         keep_alive: context.settings.keep_alive,
         tls: context.settings.tls.as_deref(),
     };
-    match connect(addresses, options, context.settings.connect_timeout, &is_wanted) {
+    let may_continue = || is_wanted() && !peer.is_attempt_stale();
+    match connect(addresses, options, context.settings.connect_timeout, &may_continue) {
         // The peer has connected meanwhile, and must not see this as another callback request.
         Ok(_) if !is_wanted() => {}
         Ok((stream, address)) => {
