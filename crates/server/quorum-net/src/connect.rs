@@ -92,8 +92,17 @@ pub(super) fn connect(
     is_wanted: &dyn Fn() -> bool,
 ) -> Result<(Stream, HostPort), Unreachable> {
     let begin = Instant::now();
-    let (socket, address) = connect_socket(addresses, timeout, is_wanted)?;
-    let timeout = timeout.saturating_sub(begin.elapsed());
+    let socket = connect_socket(addresses, timeout, is_wanted)?;
+    open_stream(socket, options, timeout.saturating_sub(begin.elapsed()), is_wanted)
+}
+
+/// The second half of [`connect`]: the TLS handshake, if one is configured.
+pub(super) fn open_stream(
+    (socket, address): (TcpStream, HostPort),
+    options: ConnectOptions<'_>,
+    timeout: Duration,
+    is_wanted: &dyn Fn() -> bool,
+) -> Result<(Stream, HostPort), Unreachable> {
     let limit = HandshakeLimit { timeout, is_wanted };
     match Stream::connected(socket, &address.host, options.keep_alive, options.tls, &limit) {
         Ok(stream) => Ok((stream, address)),
@@ -103,7 +112,7 @@ pub(super) fn connect(
 }
 
 /// Earlier addresses have a head start. Names are resolved anew each time.
-fn connect_socket(
+pub(super) fn connect_socket(
     addresses: &[HostPort],
     timeout: Duration,
     is_wanted: &dyn Fn() -> bool,

@@ -46,7 +46,7 @@ struct State {
     wants_link: bool,
     backoff: Duration,
     connect_at: Instant,
-    /// A reset of the backoff has made the next attempt due, so one in progress gives way to it.
+    /// A reset of the backoff has made the next attempt due, so a pending TCP connect begins anew.
     is_attempt_stale: bool,
     is_known_down: bool,
     /// Link changes that have not been emitted yet.
@@ -152,12 +152,16 @@ impl Peer {
         self.changed.notify_one();
     }
 
-    /// Also ends an attempt that is older than [`BACKOFF_MIN`]: it may be in TCP's own backoff.
+    /// Also restarts a TCP connect that is older than [`BACKOFF_MIN`]: TCP has its own backoff.
     pub(super) fn reset_backoff(&self) {
         let mut state = self.lock();
         state.reset_backoff();
         state.is_attempt_stale = state.until_connect().is_zero();
         self.changed.notify_one();
+    }
+
+    pub(super) fn attempt_restarts(&self) {
+        self.lock().is_attempt_stale = false;
     }
 
     pub(super) fn is_attempt_stale(&self) -> bool {
@@ -422,7 +426,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reset_ends_an_old_attempt_but_no_recent_or_later_one() {
+    fn a_reset_restarts_an_old_attempt_but_no_recent_or_later_one() {
         let peer = Peer::new(ServerId(1), announced(1));
         peer.lock().addresses();
         peer.lock().connect_at += Duration::from_secs(3600);

@@ -10,7 +10,7 @@ use zab::wire::{HostPort, Notification, put_election_frame};
 use super::context::ElectionContext;
 use super::link::{MESSAGE_MAX_BYTES, TCP_USER_TIMEOUT, attach, detach, serve_link};
 use super::peer::{Job, Link, Offered, Peer};
-use crate::connect::{ConnectOptions, Unreachable, connect};
+use crate::connect::{ConnectOptions, Unreachable, connect_socket, open_stream};
 use crate::inbound::Inbound;
 use crate::sasl::SaslHandshake;
 use crate::stream::{HandshakeLimit, Reader, Stream, Writer};
@@ -49,8 +49,16 @@ fn connect_to(context: &Arc<ElectionContext>, peer: &Arc<Peer>, addresses: &[Hos
         keep_alive: context.settings.keep_alive,
         tls: context.settings.tls.as_deref(),
     };
-    let may_continue = || is_wanted() && !peer.is_attempt_stale();
-    match connect(addresses, options, context.settings.connect_timeout, &may_continue) {
+    let begin = Instant::now();
+    let time_left = || context.settings.connect_timeout.saturating_sub(begin.elapsed());
+    // A stale attempt begins anew within the same timeout, so that a silent host is still reported.
+    let socket = loop {
+        match connect_socket(addresses, time_left(), &|| is_wanted() && !peer.is_attempt_stale()) {
+            Err(Unreachable::Cancelled) if is_wanted() => peer.attempt_restarts(),
+            result => break result,
+        }
+    };
+    match socket.and_then(|socket| open_stream(socket, options, time_left(), &is_wanted)) {
         // The peer has connected meanwhile, and must not see this as another callback request.
         Ok(_) if !is_wanted() => {}
         Ok((stream, address)) => {
