@@ -4,5 +4,5 @@ setlocal
 call "%~dp0zkEnv.cmd"
 if errorlevel 1 exit /b 1
 
-"%OXKEEPER%" cli %*
+"%OXKEEPER%" org.apache.zookeeper.ZooKeeperMain %*
 endlocal & exit /b %ERRORLEVEL%

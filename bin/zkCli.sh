@@ -14,4 +14,4 @@ else
   . "$ZOOBINDIR/zkEnv.sh"
 fi
 
-exec "$OXKEEPER" cli "$@"
+exec "$OXKEEPER" org.apache.zookeeper.ZooKeeperMain "$@"

@@ -97,8 +97,7 @@ fn select(name: Option<&str>, output: Output) -> Result<(), Failure> {
         all.current = name.map(str::to_owned);
         Ok(())
     })?;
-    let is_set =
-        |variable: &&str| std::env::var_os(variable).is_some_and(|value| !value.is_empty());
+    let is_set = |variable: &&str| std::env::var_os(variable).is_some();
     for variable in
         ["OXKEEPER_SERVERS", "OXKEEPER_ADMIN", "OXKEEPER_CONTEXT"].into_iter().filter(is_set)
     {

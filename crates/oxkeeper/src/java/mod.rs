@@ -6,12 +6,15 @@ mod digest;
 
 use std::process::ExitCode;
 
+use apache_tools::shell::{self, Invocation};
+use apache_tools::toolkit;
+
 use crate::purge::Purge;
 use crate::serve;
 use crate::tool;
 use crate::version::{self, version};
 use crate::word::Word;
-use apache_tools::toolkit;
+
 use command_line::CommandLine;
 
 const PACKAGE: &str = "org.apache.zookeeper.";
@@ -42,7 +45,8 @@ fn run_class(flags: Vec<String>, class: &str, args: Vec<String>) -> ExitCode {
     match class.strip_prefix(PACKAGE).unwrap_or_default() {
         "server.quorum.QuorumPeerMain" | "server.ZooKeeperServerMain" => serve(flags, args),
         "ZooKeeperMain" => {
-            apache_tools::shell::main(flags.into_iter().chain(args), &version().full())
+            let words = flags.into_iter().chain(args);
+            shell::main(Invocation::Apache, words, &version().full())
         }
         "client.FourLetterWordMain" => match Word::from_args(&args) {
             Some(Ok(word)) => word.run(&flags),

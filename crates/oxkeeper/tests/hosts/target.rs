@@ -119,6 +119,51 @@ fn one_address_is_enough_and_no_default_is_used() {
 }
 
 #[test]
+fn an_empty_variable_is_refused_and_apaches_shell_ignores_contexts() {
+    let Some(host) = Host::new() else { return };
+    let _running = start(&host, "");
+    run(&host, "", "ox context add a --servers localhost:3181; ox context use a; ox create /app");
+    for name in ["OXKEEPER_SERVERS", "OXKEEPER_ADMIN", "OXKEEPER_CONTEXT"] {
+        fails(&host, &format!("{name}= ox rm /app"), &format!("{name} is set but empty"));
+        fails(&host, &format!("{name}=' ' ox cli delete /app"), "is set but empty");
+        run(&host, "", &format!("{name}= ox stat /app --servers localhost:3181"));
+    }
+    let shell = "ox org.apache.zookeeper.ZooKeeperMain";
+    run(&host, "", &format!("{shell} --context a stat /app"));
+    for variable in ["", "OXKEEPER_CONTEXT=a"] {
+        let script = format!("export XDG_CONFIG_HOME=$PWD/config; {variable} {shell} < /dev/null");
+        let output = host.run(&script.replace("ox ", "./oxkeeper "));
+        assert!(output.contains("Connecting to localhost:2181"), "{output}");
+    }
+}
+
+#[test]
+fn the_login_of_the_variables_goes_only_to_the_servers_that_they_name() {
+    let Some(host) = Host::new() else { return };
+    let _running = start(&host, "");
+    let setup = "ox context add here --servers localhost:3181
+        ox context add elsewhere --servers localhost:1; echo pw > password";
+    run(&host, "", setup);
+    for (variables, options, is_sent) in [
+        ("", "--servers localhost:3181", true),
+        ("OXKEEPER_SERVERS=localhost:1,localhost:3181", "--servers localhost:3181", true),
+        ("OXKEEPER_SERVERS=localhost:3181", "--admin localhost:9080", true),
+        ("OXKEEPER_CONTEXT=here", "--servers localhost:3181", true),
+        ("OXKEEPER_SERVERS=localhost:1", "--servers localhost:3181", false),
+        ("OXKEEPER_SERVERS=localhost:1", "--context here", false),
+        ("OXKEEPER_ADMIN=localhost:1", "--admin localhost:9080", false),
+        ("OXKEEPER_CONTEXT=elsewhere", "--servers localhost:3181", false),
+    ] {
+        for login in ["digest:bob:pw", "digest:bob OXKEEPER_PASSWORD_FILE=password"] {
+            let script = format!("OXKEEPER_AUTH={login} {variables} ox cli {options} whoami");
+            let output = run(&host, "", &script);
+            assert_eq!(output.contains("digest: bob"), is_sent, "{script}: {output}");
+            assert_eq!(output.contains("is not sent"), !is_sent, "{script}: {output}");
+        }
+    }
+}
+
+#[test]
 fn doctor_keeps_the_login_of_a_context_from_the_servers_that_its_arguments_name() {
     let Some(host) = Host::new() else { return };
     host.configure(&format!(

@@ -63,7 +63,7 @@ fn translate(key: &str, value: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::shell::startup::Startup;
+    use crate::shell::startup::{Invocation, Startup};
 
     #[test]
     fn the_file_is_translated_wherever_the_option_stands() {
@@ -78,7 +78,8 @@ mod tests {
             vec!["ls", "/", super::OPTION, path],
             vec![&joined, "ls", "/"],
         ] {
-            let startup = Startup::parse(words.into_iter().map(str::to_owned)).unwrap();
+            let startup =
+                Startup::parse(Invocation::Apache, words.into_iter().map(str::to_owned)).unwrap();
             assert_eq!(startup.command, ["ls", "/"]);
             assert_eq!(
                 startup.target.settings.properties,
@@ -90,6 +91,8 @@ mod tests {
             );
         }
         std::fs::write(path, "zookeeper.ssl.client.enable=yes").unwrap();
-        assert!(Startup::parse([super::OPTION, path].map(str::to_owned)).is_err());
+        assert!(
+            Startup::parse(Invocation::Apache, [super::OPTION, path].map(str::to_owned)).is_err()
+        );
     }
 }

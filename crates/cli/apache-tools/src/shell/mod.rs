@@ -29,12 +29,17 @@ use std::time::Duration;
 use console::Console;
 use interpreter::Shell;
 use startup::Startup;
+pub use startup::{Invocation, OPTIONS_HELP};
 
 /// Runs the shell with its command-line arguments. `version` is the output of the `version`
 /// command.
-pub fn main(words: impl IntoIterator<Item = String>, version: &str) -> ExitCode {
-    let startup =
-        Startup::parse(words).unwrap_or_else(|error| command_line::exit_with_usage(&error));
+pub fn main(
+    invocation: Invocation,
+    words: impl IntoIterator<Item = String>,
+    version: &str,
+) -> ExitCode {
+    let startup = Startup::parse(invocation, words)
+        .unwrap_or_else(|error| command_line::exit_with_usage(&error));
     let console = Console::new(startup.is_json);
     // At the end, the input thread may still be blocked in a read, so it is not awaited.
     let code = ops::runtime::run(Duration::ZERO, async {

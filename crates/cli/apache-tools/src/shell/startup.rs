@@ -2,12 +2,39 @@
 
 use std::time::Duration;
 
+use clap::error::ErrorKind;
 use command_line::TargetArgs;
 
 use crate::shell::failure::Failure;
 use crate::shell::{catalog, kafka_tls};
 
 const SESSION_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// What `--help` says about the options.
+pub const OPTIONS_HELP: &str = "\
+Examples:
+  oxkeeper cli                                  a shell on localhost:2181; start with help
+  oxkeeper cli -server zk1:2181,zk2:2181 ls /   one command
+  oxkeeper cli --json get -s /a                 JSON output
+  oxkeeper cli get --raw /a                     only the data, for $(...)
+  oxkeeper cli --fail-fast < script.txt         stop at the first command that fails
+
+Options and commands are those of Apache's zkCli.sh:
+  -server host:port[,host:port...][/chroot]   -timeout ms   -r (allow read-only servers)
+  -waitforconnection   -client-configuration file
+
+It also takes the options and variables of the other commands; see `oxkeeper get --help`:
+  --servers --admin --auth --password-file --tls-dir --cacert --cert --key --tls --context";
+
+/// Under which name the shell was started.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Invocation {
+    /// `oxkeeper cli`
+    Oxkeeper,
+    /// `zkCli.sh` or Java's main class. Scripts that were written for Apache ZooKeeper know nothing
+    /// of contexts.
+    Apache,
+}
 
 /// The words of the program's command line.
 #[derive(Debug)]
@@ -26,10 +53,13 @@ pub(crate) struct Startup {
 }
 
 impl Startup {
-    /// Reads options up to the first operand. Unknown ones are ignored, and a missing
-    /// value is reported and ends parsing, both as in the Java shell.
+    /// Reads options up to the first operand. A missing value is reported and ends parsing, as in
+    /// the Java shell.
     /// The options that all commands share may stand anywhere before `--`.
-    pub fn parse(words: impl IntoIterator<Item = String>) -> Result<Self, clap::Error> {
+    pub fn parse(
+        invocation: Invocation,
+        words: impl IntoIterator<Item = String>,
+    ) -> Result<Self, clap::Error> {
         let (shared, mut words) = take_shared_options(words.into_iter().collect());
         let mut startup = Startup {
             target: TargetArgs::parse("oxkeeper cli", shared)?,
@@ -41,6 +71,7 @@ impl Startup {
             command: Vec::new(),
             timeout: None,
         };
+        startup.target.ignores_implied_context = invocation == Invocation::Apache;
         startup.target.settings.properties.extend(kafka_tls::take_option(&mut words)?);
         let mut words = words.into_iter();
         while let Some(word) = words.next() {
@@ -61,13 +92,13 @@ impl Startup {
                 },
                 "-timeout" => startup.timeout = value().or(startup.timeout),
                 "-client-configuration" => settings.client_configuration = value(),
-                option => startup.set_flag(option)?,
+                option => startup.set_flag(invocation, option)?,
             }
         }
         Ok(startup)
     }
 
-    fn set_flag(&mut self, option: &str) -> Result<(), clap::Error> {
+    fn set_flag(&mut self, invocation: Invocation, option: &str) -> Result<(), clap::Error> {
         match option {
             "-r" => self.read_only = true,
             "-waitforconnection" => self.waits_for_connection = true,
@@ -76,15 +107,22 @@ impl Startup {
             option if option.starts_with("-D") => {
                 self.target.settings.properties.push(option[2..].to_owned())
             }
-            // Java ignores unknown options, but a mistyped address must not reach another server.
-            option if option.starts_with("--") || option.contains('=') => {
-                let name = option.trim_start_matches('-').split('=').next().unwrap_or_default();
-                if let Some(meant) = TargetArgs::similar_option(name) {
-                    let text = format!("unknown option '{name}'; did you mean --{meant}?\n");
-                    return Err(clap::Error::raw(clap::error::ErrorKind::UnknownArgument, text));
-                }
+            "--help" | "-help" | "-h" => {
+                let command = clap::Command::new("oxkeeper cli").override_help(OPTIONS_HELP);
+                command.no_binary_name(true).try_get_matches_from(["--help"])?;
             }
-            _ => {}
+            // Java ignores all unknown options, and its scripts may have some. But behind one of
+            // ours, or a mistyped address, the command would do what its user has not meant.
+            option if invocation == Invocation::Apache && !resembles_our_option(option) => {}
+            option => {
+                let name = option.trim_start_matches('-').split('=').next().unwrap_or_default();
+                let advice = match TargetArgs::similar_option(name) {
+                    Some(meant) => format!("did you mean --{meant}?"),
+                    None => "the options of a command follow its name; see --help".to_owned(),
+                };
+                let text = format!("unknown option '{name}'; {advice}\n");
+                return Err(clap::Error::raw(ErrorKind::UnknownArgument, text));
+            }
         }
         Ok(())
     }
@@ -109,6 +147,10 @@ impl Startup {
     }
 }
 
+fn resembles_our_option(option: &str) -> bool {
+    option.starts_with("--") || option.starts_with("-dry") || option.contains('=')
+}
+
 /// The shared options, and the other words. The shell has a `--json` of its own.
 fn take_shared_options(words: Vec<String>) -> (Vec<String>, Vec<String>) {
     let mut shared = Vec::new();
@@ -131,7 +173,7 @@ mod tests {
     use super::*;
 
     fn parse(line: &str) -> Startup {
-        Startup::parse(line.split_whitespace().map(str::to_owned)).unwrap()
+        Startup::parse(Invocation::Apache, line.split_whitespace().map(str::to_owned)).unwrap()
     }
 
     #[test]
@@ -157,6 +199,23 @@ mod tests {
         let settings = startup.target.settings;
         assert_eq!((settings.connect_string(), settings.tls), (Some("a:1"), Some(true)));
         assert_eq!(settings.auth, ["ip"]);
+    }
+
+    #[test]
+    fn no_command_runs_behind_help_or_an_unknown_option() {
+        let error = |invocation, option: &str| {
+            let words = ["-server", "a:1", option, "deleteall", "/a"].map(str::to_owned);
+            Startup::parse(invocation, words).unwrap_err().kind()
+        };
+        for invocation in [Invocation::Oxkeeper, Invocation::Apache] {
+            for option in ["--dry-run", "-dry-run", "--bogus", "-server=b:1"] {
+                assert_eq!(error(invocation, option), ErrorKind::UnknownArgument, "{option}");
+            }
+            for option in ["--help", "-help", "-h"] {
+                assert_eq!(error(invocation, option), ErrorKind::DisplayHelp, "{option}");
+            }
+        }
+        assert_eq!(error(Invocation::Oxkeeper, "-n"), ErrorKind::UnknownArgument);
     }
 
     #[test]

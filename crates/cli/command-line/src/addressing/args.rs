@@ -1,19 +1,23 @@
 //! The options of every command that reaches a server, and their order of precedence.
 
+use std::env;
 use std::io::{IsTerminal, stdin};
 use std::time::Duration;
 
 use clap::{Args, Command, FromArgMatches};
-use ops::{Failure, closest_name};
+use client::Server;
+use ops::{Failure, admin_port, closest_name};
 
 use super::contexts::Contexts;
 use super::settings::{Settings, user_without_password, variable};
 use super::{Layer, Source, Target};
+use crate::output::Output;
 use crate::prompt;
 use crate::values::positive_duration;
 
 /// It shows no name, which may be a password that lacks its user.
 const QUESTION: &str = "Password:";
+const CONTEXT_VARIABLE: &str = "OXKEEPER_CONTEXT";
 
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Connection")]
@@ -30,6 +34,9 @@ pub struct TargetArgs {
     /// Print one JSON value per line
     #[arg(long, global = true)]
     pub json: bool,
+    /// Set for Apache's scripts: one that names no server means localhost, as it always has.
+    #[arg(skip)]
+    pub ignores_implied_context: bool,
 }
 
 impl TargetArgs {
@@ -67,15 +74,68 @@ impl TargetArgs {
     /// The target that the user means. Options come first, then `--context`, the variables, and the
     /// current context.
     pub fn resolve(&self) -> Result<Target, Failure> {
-        self.resolve_with(Settings::from_variables()?, self.settings.has_address())
+        let is_named = self.settings.has_address();
+        if !is_named && self.context.is_none() {
+            self.refuse_empty_variables()?;
+        }
+        self.resolve_with(self.variables(&[])?, is_named)
     }
 
     /// The target of a command whose arguments name its ensemble, by an address or a `zoo.cfg`. The
     /// current context and the addresses in the variables may be of another one, and are not used.
     pub fn resolve_beside_arguments(&self) -> Result<Target, Failure> {
-        let variables =
-            Settings { servers: Vec::new(), admin: None, ..Settings::from_variables()? };
+        self.resolve_beside_servers(&[])
+    }
+
+    /// As [`Self::resolve_beside_arguments`], where the arguments name these `servers`.
+    pub fn resolve_beside_servers(&self, servers: &[Server]) -> Result<Target, Failure> {
+        let variables = Settings { servers: Vec::new(), admin: None, ..self.variables(servers)? };
         self.resolve_with(variables, true)
+    }
+
+    /// An empty value comes from a script's unset variable, and must not mean some other ensemble.
+    fn refuse_empty_variables(&self) -> Result<(), Failure> {
+        for name in ["OXKEEPER_SERVERS", "OXKEEPER_ADMIN", CONTEXT_VARIABLE] {
+            let is_used = name != CONTEXT_VARIABLE || !self.ignores_implied_context;
+            if is_used && env::var(name).is_ok_and(|value| value.trim().is_empty()) {
+                let text = format!("{name} is set but empty; give it a value, or unset it");
+                return Err(Failure::invalid(text));
+            }
+        }
+        Ok(())
+    }
+
+    fn context_variable(&self) -> Result<Option<String>, Failure> {
+        if self.ignores_implied_context { Ok(None) } else { variable(CONTEXT_VARIABLE) }
+    }
+
+    /// The variables. Their login belongs to the ensemble that they name, so it is left out if the
+    /// options, `--context` or `arguments` lead elsewhere.
+    fn variables(&self, arguments: &[Server]) -> Result<Settings, Failure> {
+        let mut variables = Settings::from_variables()?;
+        if variables.auth.is_empty() && variables.password_file.is_none() {
+            return Ok(variables);
+        }
+        let home = match self.context_variable()? {
+            Some(name) if !variables.has_address() => Contexts::load()?.get(&name)?,
+            _ => variables.clone(),
+        };
+        let named = match &self.context {
+            Some(name) if !self.settings.has_address() => Contexts::load()?.get(name)?,
+            _ => self.settings.clone(),
+        };
+        if !home.has_address() || Addresses::of(&home).cover(&Addresses::of(&named), arguments) {
+            return Ok(variables);
+        }
+        if named.auth.is_empty() && self.settings.auth.is_empty() {
+            Output { name: "login", is_json: self.json, is_quiet: false }.note(
+                "OXKEEPER_AUTH is not sent, because the other variables name different servers; \
+                 pass --auth to log in here",
+            );
+        }
+        variables.auth.clear();
+        variables.password_file = None;
+        Ok(variables)
     }
 
     fn resolve_with(&self, variables: Settings, is_named: bool) -> Result<Target, Failure> {
@@ -93,7 +153,7 @@ impl TargetArgs {
             Layer { source: Source::Variable, settings: variables },
         ];
         let context = |settings| Layer { source: Source::Context, settings };
-        match (&self.context, variable("OXKEEPER_CONTEXT")?) {
+        match (&self.context, self.context_variable()?) {
             (Some(name), _) => layers.insert(1, context(Contexts::load()?.get(name)?)),
             // The login of one ensemble is not sent to another.
             (None, _) if is_named => {}
@@ -104,12 +164,49 @@ impl TargetArgs {
                 ));
             }
             (None, Some(name)) => layers.push(context(Contexts::load()?.get(&name)?)),
-            (None, None) if has_variable => {}
+            (None, None) if has_variable || self.ignores_implied_context => {}
             (None, None) => {
                 layers.extend(Contexts::load()?.current()?.map(context));
             }
         }
         Target::new(&layers, self.session_timeout)?.with_passwords(prompt::password)
+    }
+}
+
+/// The ports that some settings name. What cannot be parsed is left out: it reaches no server.
+struct Addresses {
+    servers: Vec<Server>,
+    admin: Vec<Server>,
+}
+
+impl Addresses {
+    fn of(settings: &Settings) -> Self {
+        let admin_port = |text| {
+            let url = admin_port::parse_url(text).ok()?;
+            let host = url.host_str()?;
+            Server::parse_all(&format!("{host}:{}", url.port_or_known_default()?)).ok()?.pop()
+        };
+        let servers = Server::parse_all(settings.connect_string().unwrap_or_default());
+        let urls = settings.admin_list().unwrap_or_default().split(',');
+        Addresses {
+            servers: servers.unwrap_or_default(),
+            admin: urls.filter_map(admin_port).collect(),
+        }
+    }
+
+    /// Whether `other` and `more_servers` name only these ports. If these have no port of one kind,
+    /// that of one of their hosts counts too.
+    fn cover(&self, other: &Addresses, more_servers: &[Server]) -> bool {
+        let is_among = |port: &Server, same_kind: &[Server], other_kind: &[Server]| {
+            let is_on_host = |known: &Server| known.host.eq_ignore_ascii_case(&port.host);
+            if same_kind.is_empty() {
+                return other_kind.iter().any(is_on_host);
+            }
+            same_kind.iter().any(|known| is_on_host(known) && known.port == port.port)
+        };
+        let mut servers = other.servers.iter().chain(more_servers);
+        servers.all(|port| is_among(port, &self.servers, &self.admin))
+            && other.admin.iter().all(|port| is_among(port, &self.admin, &self.servers))
     }
 }
 

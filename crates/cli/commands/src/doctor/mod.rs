@@ -167,6 +167,14 @@ fn needs_tls_variables(targets: &[Target]) -> bool {
     has_only_servers && !has_keys_in_flags() && TargetArgs::has_tls_variable()
 }
 
+fn servers_among(targets: &[Target]) -> Vec<client::Server> {
+    let server = |target: &Target| match target {
+        Target::Server { host, port } => Some(client::Server { host: host.clone(), port: *port }),
+        Target::Config(_) | Target::Data(_) => None,
+    };
+    targets.iter().filter_map(server).collect()
+}
+
 fn examine(args: &Args) -> io::Result<u8> {
     let mut targets = Vec::new();
     for word in &args.words {
@@ -176,8 +184,10 @@ fn examine(args: &Args) -> io::Result<u8> {
     let has_files =
         args.brief || args.is_edit() || args.fix && matches!(Target::usual(), Target::Config(_));
     let may_add = targets.is_empty() && !has_files;
-    let resolve =
-        || if may_add { args.target.resolve() } else { args.target.resolve_beside_arguments() };
+    let servers = servers_among(&targets);
+    let resolve = || {
+        if may_add { args.target.resolve() } else { args.target.resolve_beside_servers(&servers) }
+    };
     let time = args.seconds.max(Duration::from_secs(1));
     let find = || NamedServers::find(resolve()?, time / 2, args.output());
     if may_add || args.has_connection_options() {
