@@ -149,12 +149,16 @@ groups:
           summary: "{{ $labels.instance }} does not trust its data and does not vote."
           description: It needs a leader to repair itself. Read its log and check its disk.
 
-      # A backup reports to the server that it reads from, which forgets that when it restarts.
+      # A backup reports to the server that it reads from, which forgets that when it restarts. The
+      # alert's own series keeps it firing after the last report has left the range.
       - alert: OxkeeperBackupTooOld
         expr: |
           min by (namespace, job) (backup_age_seconds) > 3600
           or (
-            group by (namespace, job) (max_over_time(backup_age_seconds[7d]))
+            group by (namespace, job) (
+              max_over_time(backup_age_seconds[7d])
+              or max_over_time(ALERTS{alertname="OxkeeperBackupTooOld"}[1d])
+            )
             and group by (namespace, job) (up)
             unless group by (namespace, job) (max_over_time(backup_age_seconds[1h]))
           )

@@ -111,6 +111,19 @@ def document(rules: str) -> dict[str, Any]:
     return {"rule_files": [rules], "evaluation_interval": "1m", "tests": [_test(*case) for case in CASES]}
 
 
+def week_document(rules: str) -> dict[str, Any]:
+    """A backup that has stopped before a restart eight days ago. The steps are long, to keep the test fast."""
+    series = {'backup_age_seconds{job="zk"}': "5 stale", 'up{job="zk"}': "1x384"}
+    query = {
+        "expr": 'group by (alertname) (ALERTS{alertstate="firing"})',
+        "eval_time": "8d",
+        "exp_samples": [{"labels": '{alertname="OxkeeperBackupTooOld"}', "value": 1}],
+    }
+    inputs = [{"series": labels, "values": values} for labels, values in series.items()]
+    test = {"interval": "30m", "input_series": inputs, "promql_expr_test": [query]}
+    return {"rule_files": [rules], "evaluation_interval": "30m", "tests": [test]}
+
+
 def _test(name: str, changes: Series, firing: list[str]) -> dict[str, Any]:
     series = {f'{metric}{{job="zk",instance="{n}"}}': values for (metric, n), values in (HEALTHY | changes).items()}
     series |= {f'{metric}{{job="other",instance="1"}}': values for metric, values in OTHER_JOB.items()}

@@ -36,7 +36,9 @@ def check_rules(folder: pathlib.Path) -> str:
     expect(names == alert_cases.alerts(), f"rules and cases differ in {names ^ alert_cases.alerts()}")
     cases = folder / "cases.json"
     cases.write_text(json.dumps(alert_cases.document(str(RULES))))
-    for args in (["check", "config", str(FILES / "prometheus.yml")], ["test", "rules", str(cases)]):
+    week = folder / "week.json"
+    week.write_text(json.dumps(alert_cases.week_document(str(RULES))))
+    for args in (["check", "config", str(FILES / "prometheus.yml")], ["test", "rules", str(cases), str(week)]):
         done = subprocess.run([program("promtool"), *args], capture_output=True, text=True)
         expect(done.returncode == 0, done.stdout + done.stderr)
     return f"{len(names)} alerts fire in their {len(alert_cases.CASES)} cases and in no other"
