@@ -37,10 +37,18 @@ check_permission() {
   return 1
 }
 
+# Fails with a message if $1 is above the program's limit for a configuration file.
+check_size() {
+  [ -f "$1" ] && [ -r "$1" ] || return 0
+  (($(head -c 1048577 < "$1" | wc -c) <= 1048576)) && return 0
+  echo "$1 is larger than the limit of 1 MiB. Check what was written to it." >&2
+  return 1
+}
+
 # Prints a file without byte order marks and with LF line endings; UTF-16 becomes UTF-8.
 plain_text() {
   local LC_ALL=C mark text
-  [ -r "$1" ] || return 1
+  [ -r "$1" ] && check_size "$1" || return 1
   IFS= read -r -d '' -n 2 mark < "$1"
   case "$mark" in
     $'\xff\xfe' | $'\xfe\xff') text="$(iconv -f UTF-16 -t UTF-8 < "$1")" ;;
@@ -53,18 +61,59 @@ plain_text() {
   printf '%s' "${text#$'\n'}"
 }
 
-# Whether the shell can source a file as it is. Without its flags a server might run with
-# authentication off, so an unreadable file stops a start ($2 is the script's command).
-is_plain_env_file() {
-  if [ ! -r "$1" ]; then
-    case "$2" in
-      start | start-foreground | restart)
-        echo "Cannot read $1, which may hold security settings. Make it readable for this user." >&2
-        exit 1
-        ;;
-    esac
-    return 0
-  fi
+# --- The environment files. Without their flags a server might run with authentication off, so one
+# that fails stops a start. Commands such as stop and status go on.
+
+# $1 is the command of zkServer.sh, or of the launcher, which also takes a server's arguments.
+starts_server() {
+  case "${0##*/}:$1" in
+    *:start | *:start-foreground | *:restart | *:print-cmd) ;;
+    oxkeeper: | oxkeeper:server | oxkeeper:-[DX]* | oxkeeper:[0-9@]* | oxkeeper:*[./]*) ;;
+    *) return 1 ;;
+  esac
+}
+
+refuse_env_file() {
+  echo "No server is started, because $ZOO_ENV_FILE may hold security settings, and $1" >&2
+  exit 1
+}
+
+# The trap for a command that fails outside of a condition with the status $1. It reports that as
+# the shell reports its own errors, and without the command, which may hold a password.
+report_failure() {
+  # These only pass on the result of a test, or of a command that has been reported.
+  local harmless='^(\[|\(\(|(\.|source|eval|test|grep) |[A-Za-z0-9_]+=)'
+  [[ "$1" = 1 && "$BASH_COMMAND" =~ $harmless ]] ||
+    echo "${BASH_SOURCE[1]}: line ${BASH_LINENO[0]}: status $1" >&2
+}
+
+# The trap before each command. The status of a file does not tell this from a false last test.
+report_return() {
+  [[ "$BASH_COMMAND" != "return "[1-9]* || "${FUNCNAME[1]}" != source* ]] ||
+    echo "${BASH_SOURCE[1]}: line ${BASH_LINENO[0]}: $BASH_COMMAND" >&2
+}
+
+# Whether standard input has an error in the form "FILE: line N: ...", in any language. A missing
+# Java, locale or resource limit costs no protection.
+has_shell_error() {
+  local text file error='^([^:]+): [^0-9]*([0-9]+)' harmless='^ *((export +)?JAVA(_HOME)?=|ulimit )'
+  while IFS= read -r text; do
+    [[ "$text" != *setlocale* && "$text" =~ $error ]] || continue
+    file="${BASH_REMATCH[1]}"
+    [ -f "$file" ] && ! [[ "$(sed -n "${BASH_REMATCH[2]}p" "$file")" =~ $harmless ]] && return 0
+  done
+  return 1
+}
+
+# Moves what the file has printed to ZOO_ENV_ERRORS, and shows its beginning.
+show_env_output() {
+  ZOO_ENV_ERRORS="$(< "$ZOO_ENV_OUTPUT")"
+  rm -f -- "$ZOO_ENV_OUTPUT"
+  [ -z "$ZOO_ENV_ERRORS" ] || printf '%.2000s\n' "$ZOO_ENV_ERRORS" >&2
+}
+
+# Whether the shell can source a file as it is.
+is_plain_text() {
   ! LC_ALL=C grep -q -a -e $'\r' -e $'^\xef\xbb\xbf' -e $'^\xff\xfe' -e $'^\xfe\xff' "$1"
 }
 
@@ -73,17 +122,45 @@ source_as_plain_text() {
   eval "$(plain_text "$1")"
 }
 
+ZOO_ENV_IS_START=false
+starts_server "$1" && ZOO_ENV_IS_START=true
 for ZOO_ENV_FILE in zookeeper-env.sh java.env; do
   [ "$ZOO_ENV_FILE" = java.env ] && ZOOCFG="$ZOOCFGDIR/${ZOOCFG:-zoo.cfg}"
   ZOO_ENV_FILE="$ZOOCFGDIR/$ZOO_ENV_FILE"
-  if [ ! -f "$ZOO_ENV_FILE" ]; then
+  [ -e "$ZOO_ENV_FILE" ] || [ -L "$ZOO_ENV_FILE" ] || continue
+  [ "$ZOO_ENV_FILE" -ef /dev/null ] && continue
+  if ! [ -f "$ZOO_ENV_FILE" ] || ! [ -r "$ZOO_ENV_FILE" ] || ! check_size "$ZOO_ENV_FILE"; then
+    "$ZOO_ENV_IS_START" || continue
+    refuse_env_file "it cannot be read. Make it a file that this user can read, or remove it."
+  fi
+  if ! "$ZOO_ENV_IS_START"; then
+    if is_plain_text "$ZOO_ENV_FILE"; then . "$ZOO_ENV_FILE"; else source_as_plain_text "$ZOO_ENV_FILE"; fi
     continue
-  elif is_plain_env_file "$ZOO_ENV_FILE" "$1"; then
+  fi
+  # The shell goes on after most errors, and only its output shows them.
+  ZOO_ENV_OUTPUT="$(mktemp /dev/shm/zkEnv.XXXXXX 2> /dev/null || mktemp)" ||
+    refuse_env_file "its errors cannot be recorded. Set TMPDIR to a writable directory."
+  ZOO_ENV_TRAPS="$(trap -p DEBUG ERR EXIT)"
+  # With -E and -T, traps also apply in functions, command substitutions and sourced files.
+  set -ET
+  # The file may end the script.
+  trap show_env_output EXIT
+  trap report_return DEBUG
+  trap 'report_failure $?' ERR
+  if is_plain_text "$ZOO_ENV_FILE"; then
     . "$ZOO_ENV_FILE"
   else
     source_as_plain_text "$ZOO_ENV_FILE"
+  fi 2> "$ZOO_ENV_OUTPUT"
+  trap - DEBUG ERR EXIT
+  set +ET
+  eval "$ZOO_ENV_TRAPS"
+  show_env_output
+  if has_shell_error <<< "$ZOO_ENV_ERRORS"; then
+    refuse_env_file "it fails. Correct it, or append \"2> /dev/null || true\" to a harmless command."
   fi
 done
+unset ZOO_ENV_IS_START ZOO_ENV_OUTPUT ZOO_ENV_TRAPS ZOO_ENV_ERRORS
 
 ZOO_LOG_DIR="${ZOO_LOG_DIR:-$ZOOKEEPER_PREFIX/logs}"
 

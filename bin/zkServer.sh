@@ -51,13 +51,13 @@ check_config_exists() {
 # Without it nobody knows where the pid file belongs.
 case "$1" in
   start | restart)
-    if ! check_permission "$ZOOCFG" || ! check_config_exists; then
+    if ! check_permission "$ZOOCFG" || ! check_config_exists || ! check_size "$ZOOCFG"; then
       echo "Starting zookeeper ... FAILED TO START"
       exit 1
     fi
     ;;
-  stop) [ -n "$ZOOPIDFILE" ] || check_permission "$ZOOCFG" || exit 1 ;;
-  status) check_permission "$ZOOCFG" || exit 1 ;;
+  stop) [ -n "$ZOOPIDFILE" ] || { check_permission "$ZOOCFG" && check_size "$ZOOCFG"; } || exit 1 ;;
+  status) check_permission "$ZOOCFG" && check_size "$ZOOCFG" || exit 1 ;;
 esac
 
 # --- Where the data is.
@@ -180,6 +180,8 @@ read_pid_file() {
   PID=
   if ! [ -f "$ZOOPIDFILE" ]; then
     PID_STATE=none
+  elif ! check_size "$ZOOPIDFILE"; then
+    PID_STATE=invalid
   elif ! PID="$(tr -d '[:space:]\0' 2> /dev/null < "$ZOOPIDFILE")"; then
     PID_STATE=unreadable
   elif ! [[ "$PID" =~ ^[1-9][0-9]{0,8}$ ]]; then

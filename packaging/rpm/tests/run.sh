@@ -7,7 +7,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 package=$(realpath "$1")
 PATH=$PATH:/usr/sbin:/sbin
 # What the scriptlets, zkServer.sh and the stand-in for systemctl call.
-programs=(bash cat dirname env getent grep groupadd head install mkdir mv rm sed setpriv sleep useradd)
+programs=(bash cat dirname env getent grep groupadd head install mkdir mktemp mv rm sed setpriv sleep useradd wc)
 isolated=(unshare --net --pid --mount-proc --kill-child)
 
 miss() {
