@@ -16,9 +16,28 @@ create_user_and_directories() {
   done
 }
 
+# Only for a first installation. No package owns these files: with the sample in their place, a
+# member of an ensemble would come back as a standalone server, or without its logins.
+create_configuration() {
+  mkdir -p "$CONF"
+  for name in zoo.cfg zookeeper-env.sh; do
+    if [ -e "$CONF/$name" ] || [ -L "$CONF/$name" ]; then
+      continue
+    elif [ -e "$CONF/$name.rpmsave" ]; then
+      mv "$CONF/$name.rpmsave" "$CONF/$name"
+      echo "$CONF/$name was restored from $name.rpmsave."
+    elif [ "$name" = zoo.cfg ] && [ -e "$DATA/version-2/currentEpoch" ]; then
+      echo "$DATA has the data of an ensemble's member. Put that ensemble's zoo.cfg into $CONF." >&2
+    else
+      install -m 644 "$DPKG_ROOT/usr/share/zookeeper/samples/$name" "$CONF/$name"
+    fi
+  done
+}
+
 # The service can write only its own directories and has a private /tmp, where it would start
 # without the site's data. Debian's sample has dataDir=/tmp/zookeeper.
 allow_data_directories() {
+  [ -f "$CONF/zoo.cfg" ] || return 0
   settings="$(sed -n -E 's/^[^#!a-zA-Z]*data(Log)?Dir[[:space:]]*[=:]?[[:space:]]*//p' "$CONF/zoo.cfg" |
     sed 's/[[:space:]]*$//' | while IFS= read -r dir; do
     case "$dir" in

@@ -9,8 +9,6 @@
 %global debug_package %{nil}
 %global _build_id_links none
 
-%global site_files /etc/zookeeper/conf/zoo.cfg /etc/zookeeper/conf/zookeeper-env.sh
-
 Name: oxkeeper
 Version: %{ox_version}
 Release: 1
@@ -18,7 +16,6 @@ Summary: Server for the clients of Apache ZooKeeper
 License: Apache-2.0
 AutoReqProv: no
 Requires: bash, coreutils, glibc >= 2.17, grep, sed
-Requires(pre): coreutils
 Requires(post): coreutils, grep, sed, /usr/bin/getent, /usr/sbin/groupadd, /usr/sbin/useradd
 # Not Obsoletes: a routine update must not replace a site's Java server.
 Conflicts: zookeeper, zookeeper-server
@@ -30,30 +27,15 @@ the same configuration and data directories and needs no Java.
 %install
 mkdir -p "%{buildroot}"
 cp -a "$OX_FILES/." "%{buildroot}"
+touch "%{buildroot}"/etc/zookeeper/conf/zoo.cfg "%{buildroot}"/etc/zookeeper/conf/zookeeper-env.sh
 chmod -R u=rwX,go=rX "%{buildroot}"
-
-%pre
-# A removal renames edited files. With the sample in their place, an ensemble member would come back
-# as a standalone server. They are only marked here, because rpm has already decided to write its own.
-for file in %{site_files}; do
-  rm -f "$file.oxkeeper-restore"
-  if [ "$1" = 1 ] && [ ! -e "$file" ] && [ -e "$file.rpmsave" ]; then
-    : > "$file.oxkeeper-restore"
-  fi
-done
 
 %post
 set -e
-for file in %{site_files}; do
-  if [ -e "$file.oxkeeper-restore" ]; then
-    mv "$file.rpmsave" "$file"
-    rm "$file.oxkeeper-restore"
-    echo "$file was restored from $file.rpmsave."
-  fi
-done
 . /usr/share/zookeeper/package-setup.sh
 create_user_and_directories
 if [ "$1" = 1 ]; then
+  create_configuration
   allow_data_directories
   print_next_step
 fi
@@ -75,7 +57,10 @@ fi
 # The directories of configuration, data and logs are not listed: each upgrade would reset their
 # owner and mode.
 %defattr(-,root,root,-)
-%config(noreplace) /etc/zookeeper/conf/*
+# rpm neither writes nor removes these. They are listed because it would remove them with an older
+# package that has them.
+%ghost %config(noreplace) /etc/zookeeper/conf/zoo.cfg
+%ghost %config(noreplace) /etc/zookeeper/conf/zookeeper-env.sh
 /usr/bin/oxkeeper
 /usr/lib/systemd/system/zookeeper.service
 /usr/share/zookeeper

@@ -62,7 +62,7 @@ boot() {
 }
 
 install_package() {
-  on "$1" dpkg --install --force-confold /oxkeeper.deb >dpkg.log 2>&1
+  on "$1" dpkg --install --force-confnew /oxkeeper.deb >dpkg.log 2>&1
 }
 
 line_of() {

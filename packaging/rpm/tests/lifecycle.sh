@@ -63,7 +63,7 @@ make_older_package() {
   (cd root && cp -a --parents etc/zookeeper usr/lib/systemd usr/share/zookeeper ../older)
   ln root/usr/bin/oxkeeper root/opt/oxkeeper
   ln -s ../../opt/oxkeeper older/usr/bin/oxkeeper
-  echo '# An older sample.' | tee -a older/etc/zookeeper/conf/* >/dev/null
+  echo '# An older sample.' | tee -a older/usr/share/zookeeper/samples/* >/dev/null
   "$(dirname "$0")/../build.sh" older 0.0.1-rc.1 "$(uname -m)" 1 older.rpm
 }
 

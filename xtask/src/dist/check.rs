@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use super::layout::{CONF, SAMPLES};
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use testkit::process::free_port;
@@ -43,7 +44,7 @@ pub fn archive(archive: &Path, name: &str) -> Result<()> {
     }
     let installed =
         Installed { scripts: folder.join("bin"), programs: None, root: folder, port: free_port()? };
-    installed.start_use_and_stop("/tmp/zookeeper")?;
+    installed.start_use_and_stop("/var/lib/zookeeper")?;
     println!("dist: started, asked and stopped a server of {}", archive.display());
     Ok(())
 }
@@ -58,6 +59,10 @@ pub fn package(package: &Path) -> Result<()> {
     fs::create_dir(&root)?;
     let data = temp.path().join("data.tar.gz");
     super::done(Command::new("tar").arg("-xzf").arg(data).arg("-C").arg(&root), "tar")?;
+    // As the first installation does.
+    for name in ["zoo.cfg", "zookeeper-env.sh"] {
+        super::copy(&root.join(SAMPLES).join(name), &root.join(CONF).join(name))?;
+    }
     let installed = Installed {
         scripts: root.join("usr/share/zookeeper/bin"),
         programs: Some(root.join("usr/bin")),

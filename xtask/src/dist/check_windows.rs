@@ -39,7 +39,7 @@ impl Installed {
         let sample = fs::read_to_string(self.root.join("conf/zoo_sample.cfg"))
             .context("the archive has no conf/zoo_sample.cfg")?;
         let text = sample
-            .replace("dataDir=/tmp/zookeeper", "dataDir=C:\\\\zookeeper data")
+            .replace("dataDir=/var/lib/zookeeper", "dataDir=C:\\\\zookeeper data")
             .replace("clientPort=2181", &format!("clientPort={}", self.port));
         let text = format!("{text}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n");
         fs::write(self.root.join("conf/zoo.cfg"), text).context("cannot write zoo.cfg")

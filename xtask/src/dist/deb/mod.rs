@@ -7,7 +7,6 @@ use std::process::Command;
 use anyhow::{Context, Result, bail};
 use tempfile::TempDir;
 
-use super::layout::CONF;
 use super::optional::run_or_skip;
 use super::{VERSION, copy, done};
 
@@ -79,7 +78,5 @@ fn describe(control: &Path, architecture: &str) -> Result<()> {
     );
     fs::create_dir_all(control)?;
     fs::write(control.join("control"), text)?;
-    let files = ["zoo.cfg", "zookeeper-env.sh"].map(|name| format!("/{CONF}/{name}\n"));
-    fs::write(control.join("conffiles"), files.concat())?;
     Ok(())
 }

@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 
 use super::*;
-use crate::dist::layout::SETUP;
+use crate::dist::layout::{CONF, SAMPLES, SETUP};
 
 /// What Debian's zookeeper package does to the files that matter here.
 const DEBIAN: [(&str, &str); 7] = [
@@ -38,15 +38,15 @@ impl Machine {
         for script in MAINTAINER_SCRIPTS {
             machine.write(&format!("ours/DEBIAN/{script}"), &source(&format!("deb/{script}")));
         }
-        machine.write(&format!("ours/{CONF}/zookeeper-env.sh"), &source("common/zookeeper-env.sh"));
+        machine
+            .write(&format!("ours/{SAMPLES}/zookeeper-env.sh"), &source("common/zookeeper-env.sh"));
         machine.write(&format!("ours/{SETUP}"), &source("common/package-setup.sh"));
-        machine.write(&format!("ours/{CONF}/zoo.cfg"), "dataDir=/var/lib/zookeeper\n");
+        machine.write(&format!("ours/{SAMPLES}/zoo.cfg"), "dataDir=/var/lib/zookeeper\n");
         machine.build("debian");
         machine.build("ours");
         // Users are not part of this test.
-        for tool in ["getent", "install"] {
-            machine.write(&format!("tools/{tool}"), "#!/bin/sh\n");
-        }
+        machine.write("tools/getent", "#!/bin/sh\n");
+        machine.write("tools/install", "#!/bin/sh\n[ $1 = -d ] || exec /usr/bin/install \"$@\"\n");
         machine.write("root/var/lib/dpkg/status", "");
         machine.write("root/var/lib/zookeeper/version-2/snapshot.1", "data");
         machine.dpkg(&["-i", "debian.deb"]);
@@ -153,16 +153,34 @@ fn the_drop_in_of_an_earlier_installation_gains_the_new_data_directory() {
 }
 
 #[test]
-fn an_upgrade_and_a_rollback_keep_an_edited_configuration() {
+fn no_answer_to_dpkg_replaces_the_configuration() {
     let machine = Machine::new();
-    machine.dpkg(&["-i", "ours.deb"]);
+    machine.dpkg(&["-r", "zookeeper"]);
+    // Up to 0.3.0, dpkg managed the file.
+    describe(&machine.path("old/DEBIAN"), "all").unwrap();
+    machine.write("old/DEBIAN/conffiles", &format!("/{CONF}/zoo.cfg\n"));
+    machine.write(&format!("old/{CONF}/zoo.cfg"), "# An older sample.\n");
+    machine.build("old");
+    machine.dpkg(&["-i", "old.deb"]);
     machine.write("root/etc/zookeeper/conf/zoo.cfg", MEMBER);
-    fs::rename(machine.path("ours.deb"), machine.path("old.deb")).unwrap();
-    machine.write(&format!("ours/{CONF}/zoo.cfg"), "# Another sample.\n");
-    machine.build("ours");
-    for package in ["ours.deb", "old.deb"] {
-        machine.dpkg(&["-i", "--force-confold", package]);
+    for package in ["ours.deb", "ours.deb", "old.deb", "ours.deb"] {
+        machine.dpkg(&["-i", "--force-confnew", package]);
         assert_eq!(machine.read("etc/zookeeper/conf/zoo.cfg"), MEMBER, "{package}");
+    }
+}
+
+#[test]
+fn the_sample_is_for_a_host_without_the_data_of_a_member() {
+    for is_member in [false, true] {
+        let machine = Machine::new();
+        machine.dpkg(&["-r", "zookeeper"]);
+        fs::remove_dir_all(machine.path("root/etc/zookeeper")).unwrap();
+        if is_member {
+            machine.write("root/var/lib/zookeeper/version-2/currentEpoch", "3");
+        }
+        machine.dpkg(&["-i", "ours.deb"]);
+        assert_eq!(machine.path("root/etc/zookeeper/conf/zoo.cfg").exists(), !is_member);
+        assert!(machine.read("etc/zookeeper/conf/zookeeper-env.sh").contains("ZOO_LOG_DIR"));
     }
 }
 

@@ -2,6 +2,7 @@
 //! that wrappers of Apache's scripts depend on.
 
 mod ensemble;
+mod environment_files;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -730,14 +731,14 @@ fn the_shell_gets_all_words_but_those_of_the_scripts() {
 }
 
 #[test]
-fn the_sample_configuration_has_apaches_values() {
+fn the_sample_configuration_has_apaches_limits_and_keeps_its_data() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conf/zoo_sample.cfg");
     let config = config::Config::from_file(path, &config::SystemProperties::default())
         .expect("the sample is valid");
     assert_eq!(config.tick_time_ms, 2000);
     assert_eq!(config.ensemble.init_limit_ticks, 10);
     assert_eq!(config.ensemble.sync_limit_ticks, 5);
-    assert_eq!(config.data_dir, Path::new("/tmp/zookeeper"));
+    assert_eq!(config.data_dir, Path::new("/var/lib/zookeeper"));
     assert_eq!(config.listeners.plain.expect("port").port, 2181);
     assert_eq!(config.listeners.max_client_cnxns, Some(60));
 }

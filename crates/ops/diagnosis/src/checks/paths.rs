@@ -50,7 +50,7 @@ pub(super) fn relative(evidence: &Evidence) -> Vec<Problem> {
 
 pub(super) fn temporary(evidence: &Evidence) -> Vec<Problem> {
     each(evidence, |flaw, _| {
-        let what = "the path is that of the sample file, in /tmp";
+        let what = "the path is that of Apache's sample file, in /tmp";
         (*flaw == PathFlaw::Temporary).then(|| (Severity::Risk, what.to_owned()))
     })
 }

@@ -10,7 +10,7 @@ use super::{Installation, User};
 use crate::bundle;
 use crate::system::{may_write, owner_and_mode};
 
-/// The sample file of every release has it.
+/// Apache's sample file has it.
 const SAMPLE_DATA_DIR: &str = "/tmp/zookeeper";
 const USUAL_DATA_DIR: &str = "/var/lib/zookeeper";
 
