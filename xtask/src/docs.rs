@@ -135,9 +135,8 @@ fn row(spec: &KeySpec) -> String {
 fn allowed(spec: &KeySpec) -> String {
     match spec.style {
         _ if spec.stays_on() => "false; anything else is true".to_owned(),
-        Style::Bool | Style::BoolTrue if spec.is_strict_protection() => "strict boolean".to_owned(),
-        Style::ExactWord(word) if spec.is_strict_protection() => {
-            format!("strict boolean; `{word}` in lower case")
+        Style::Bool | Style::BoolTrue | Style::Word(_) if spec.is_strict_protection() => {
+            "strict boolean".to_owned()
         }
         Style::StrictInt => "strict int".to_owned(),
         Style::StrictLong => "strict long".to_owned(),
@@ -150,6 +149,7 @@ fn allowed(spec: &KeySpec) -> String {
         Style::DecimalOrDefault => "decimal long".to_owned(),
         Style::Double => "number".to_owned(),
         Style::Bool | Style::BoolTrue => "boolean".to_owned(),
+        Style::Word(word) => format!("`{word}`, in any case; anything else is the default"),
         Style::ExactWord(word) => format!("exactly `{word}`; anything else is the default"),
         Style::OneOf(words) => {
             let word = |word: &&str| match *word {

@@ -82,7 +82,7 @@ impl ClientSettings {
         let trusted = options.cacert.clone().or_else(|| system_bundle().filter(|_| lacks_trust));
         tls.trust_store = trusted.map(|path| pem("--cacert", &path, None)).or(tls.trust_store);
         let own = options.cert.as_ref().map(|path| pem("--cert", path, options.key.clone()));
-        tls.key_store = own.or(tls.key_store);
+        tls.client_key_store = own.or(tls.client_key_store);
         Ok(tls)
     }
 

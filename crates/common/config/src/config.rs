@@ -349,6 +349,8 @@ pub struct Auth {
     pub digest_enabled: bool,
     /// Hash of `user:password` in digest ids.
     pub digest_algorithm: DigestAlgorithm,
+    /// The encoding in which Java before 18 would decode a digest login.
+    pub java_encoding: String,
     /// Digest id, `super:base64`, that passes every check.
     pub super_digest: Option<String>,
     /// SASL ids that pass every check.

@@ -1,6 +1,9 @@
 //! Configuration errors that prevent a start.
 
 use std::io;
+use std::path::Path;
+
+use bounded::shorten;
 
 use crate::secrets::{hide_in_text, hide_value};
 use crate::{ExitCode, MalformedEscape, Origin};
@@ -47,8 +50,9 @@ pub enum Error {
     },
     /// A name that nearly is a security setting. Its value is not shown, as it may be a secret.
     #[error(
-        "{origin}: {key} has no effect, but looks like a security setting. Did you mean {meant}? \
-         Correct it, or remove it"
+        "{origin}: {} has no effect, but looks like a security setting. Did you mean {meant}? \
+         Correct it, or remove it",
+        shorten(key)
     )]
     Name {
         /// Where it was set.
@@ -58,8 +62,23 @@ pub enum Error {
         /// The right name, with its place if that is another.
         meant: String,
     },
+    /// A site's own class for logins. It may replace a built-in scheme, so it cannot be left out.
+    #[error(
+        "{origin}: {}: Oxkeeper cannot load Java classes, and does not run without a configured \
+         login class. Move its clients to the scheme digest, sasl, x509 or ip, change their ACLs, \
+         and remove the setting",
+        shorten(&format!("{key}={}", hide_in_text(class)))
+    )]
+    PlugIn {
+        /// Where it was set.
+        origin: Origin,
+        /// The key as the operator wrote it.
+        key: String,
+        /// The name of the class.
+        class: String,
+    },
     /// Keys contradict each other, or a required one is missing.
-    #[error("Error processing {path}: {reason}")]
+    #[error("Error processing {path}: {}", shorten(reason))]
     Whole {
         /// The file.
         path: String,
@@ -87,7 +106,7 @@ pub enum Error {
         reason: String,
     },
     /// An environment variable is invalid, or cannot be honoured.
-    #[error("{name}: {reason}")]
+    #[error("{name}: {}", shorten(reason))]
     Variable {
         /// The variable.
         name: String,
@@ -95,7 +114,7 @@ pub enum Error {
         reason: String,
     },
     /// Access rules that contradict each other. Java calls these invalid arguments.
-    #[error("{reason}")]
+    #[error("{}", shorten(reason))]
     Rules {
         /// Java's sentence and what to do.
         reason: String,
@@ -107,7 +126,7 @@ pub enum Error {
         reason: String,
     },
     /// A data directory cannot be used.
-    #[error("{reason}")]
+    #[error("{}", shorten(reason))]
     Datadir {
         /// Which directory, why, and what to do.
         reason: String,
@@ -118,6 +137,16 @@ pub enum Error {
 }
 
 impl Error {
+    /// The error for a file that could not be read.
+    pub(crate) fn of_file(path: &Path, source: io::Error) -> Self {
+        let path = path.display().to_string();
+        match source.kind() {
+            io::ErrorKind::NotFound => Error::Missing { path },
+            io::ErrorKind::FileTooLarge => Error::Whole { path, reason: source.to_string() },
+            _ => Error::Unreadable { path, source },
+        }
+    }
+
     /// The single errors that this one consists of.
     pub fn parts(&self) -> &[Error] {
         match self {
@@ -154,5 +183,5 @@ impl Error {
 fn refused(key: &str, value: &str, reason: &str) -> String {
     let shown = hide_value(key, value);
     let reason = if shown == value { reason.into() } else { hide_in_text(reason) };
-    format!("{key}={shown}: {reason}")
+    shorten(&format!("{key}={shown}: {reason}")).into_owned()
 }

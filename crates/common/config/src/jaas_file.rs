@@ -1,8 +1,9 @@
 //! Loads the JAAS file that `java.security.auth.login.config` names.
 
+use std::io;
 use std::path::PathBuf;
-use std::{fs, io};
 
+use bounded::{Limit, shorten};
 use percent_encoding::percent_decode_str;
 use sasl::{JaasError, KerberosLogin, LoginConfig, LoginError, Users};
 use thiserror::Error;
@@ -24,7 +25,7 @@ pub enum LoginFileError {
         source: io::Error,
     },
     /// The file has a syntax error.
-    #[error("{path} ({NAME}), {source}", path = .path.display())]
+    #[error("{path} ({NAME}), {}", shorten(&source.to_string()), path = .path.display())]
     Malformed {
         /// The file.
         path: PathBuf,
@@ -94,7 +95,7 @@ pub fn login_config(
         return Ok(None);
     };
     let path = path_of_url(named);
-    let text = match fs::read(&path) {
+    let text = match bounded::read(&path, Limit::Credentials) {
         Ok(bytes) => text::decode(&bytes),
         Err(source) => return Err(LoginFileError::Unreadable { path, source }),
     };
@@ -115,6 +116,8 @@ pub fn path_of_url(named: &str) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

@@ -2,8 +2,9 @@
 
 use std::collections::VecDeque;
 use std::ffi::{OsStr, OsString};
-use std::fs;
 use std::path::Path;
+
+use bounded::Limit;
 
 use crate::{jvm_options, text};
 
@@ -94,7 +95,8 @@ pub(crate) fn argument_file(arg: &str) -> Option<&str> {
 fn expand(arg: OsString, directory: &Path) -> VecDeque<OsString> {
     let file = arg.to_str().and_then(argument_file).map(|path| directory.join(path));
     // Reading another process's pipe would block.
-    let Some(bytes) = file.filter(|file| file.is_file()).and_then(|file| fs::read(file).ok())
+    let Some(bytes) =
+        file.filter(|file| file.is_file()).and_then(|file| bounded::read(file, Limit::Config).ok())
     else {
         return VecDeque::from([arg]);
     };
@@ -103,6 +105,8 @@ fn expand(arg: OsString, directory: &Path) -> VecDeque<OsString> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
+
 use crate::SystemProperties;
 
 const FILE: &str = "java.security.krb5.conf";
@@ -49,7 +51,7 @@ impl Krb5Conf {
     }
 
     fn add_file(&mut self, path: &Path, position: &mut Position, depth: usize) {
-        let Ok(bytes) = fs::read(path) else { return };
+        let Ok(bytes) = bounded::read(path, Limit::Config) else { return };
         for line in String::from_utf8_lossy(&bytes).lines().map(str::trim) {
             if let Some(depth) = depth.checked_sub(1)
                 && let Some(files) = included(line)

@@ -1,8 +1,8 @@
 //! Puts a [`Config`] together from its sources.
 
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
+use bounded::Limit;
 use net::IpPreference;
 
 use crate::membership::{self, ListReader};
@@ -22,7 +22,8 @@ impl Config {
     /// `properties` are those of the process; the file's own go above them.
     pub fn from_file(path: impl AsRef<Path>, properties: &SystemProperties) -> Result<Self, Error> {
         let path = path.as_ref();
-        let bytes = fs::read(path).map_err(|source| unreadable(path, source))?;
+        let bytes =
+            bounded::read(path, Limit::Config).map_err(|source| Error::of_file(path, source))?;
         Self::from_bytes(path, &bytes, properties)
     }
 
@@ -45,7 +46,8 @@ impl Config {
         path: &Path,
         properties: &SystemProperties,
     ) -> Result<(Self, Vec<Error>), Error> {
-        let bytes = fs::read(path).map_err(|source| unreadable(path, source))?;
+        let bytes =
+            bounded::read(path, Limit::Config).map_err(|source| Error::of_file(path, source))?;
         let (loaded, written) = Self::unchecked(path, &bytes, properties)?;
         Ok((loaded?, protection::mistakes(&written)))
     }
@@ -182,7 +184,7 @@ impl Config {
         }
         let settings = Settings(&properties);
         notes.extend(sections::check_console_threshold(settings));
-        let auth = sections::auth(settings, &mut notes)?;
+        let auth = sections::auth(settings)?;
         sections::check_classes(settings, read.has_client_tls())?;
         Ok(Self {
             file_text: String::new(),
@@ -347,7 +349,8 @@ fn my_id(path: &Path, data_dir: &Path) -> Result<Option<ServerId>, Error> {
     if !file.is_file() {
         return Ok(None);
     }
-    let bytes = fs::read(&file).map_err(|source| unreadable(&file, source))?;
+    let bytes =
+        bounded::read(&file, Limit::Value).map_err(|source| Error::of_file(&file, source))?;
     let line = text::first_line(&bytes);
     let line = if line.is_empty() { "null" } else { &line };
     match values::strict_i64(line) {
@@ -355,8 +358,8 @@ fn my_id(path: &Path, data_dir: &Path) -> Result<Option<ServerId>, Error> {
         None => Err(whole(
             path,
             format!(
-                "serverid {line} is not a number. The first line of {} must hold only this \
-                 server's id",
+                "serverid {} is not a number. The first line of {} must hold only this server's id",
+                bounded::shorten(line),
                 file.display()
             ),
         )),
@@ -490,22 +493,14 @@ fn pending(path: &Path, several_addresses: bool) -> Result<Option<Membership>, E
 }
 
 fn read_properties(path: &Path, notes: &mut Vec<Note>) -> Result<Properties, Error> {
-    let bytes = fs::read(path).map_err(|source| unreadable(path, source))?;
+    let bytes =
+        bounded::read(path, Limit::Config).map_err(|source| Error::of_file(path, source))?;
     parse(path, &bytes, notes)
 }
 
 fn parse(path: &Path, bytes: &[u8], notes: &mut Vec<Note>) -> Result<Properties, Error> {
     properties_file::parse(path, bytes, notes)
         .map_err(|source| Error::Syntax { path: path.display().to_string(), source })
-}
-
-fn unreadable(path: &Path, source: io::Error) -> Error {
-    let path = path.display().to_string();
-    if source.kind() == io::ErrorKind::NotFound {
-        Error::Missing { path }
-    } else {
-        Error::Unreadable { path, source }
-    }
 }
 
 fn whole(path: &Path, reason: impl Into<String>) -> Error {

@@ -71,13 +71,6 @@ pub enum Note {
         /// The path as written.
         path: String,
     },
-    /// An authentication provider of the site.
-    UnloadableClass {
-        /// Its full name.
-        class: String,
-        /// Where it was written.
-        origin: Origin,
-    },
     /// Something about the list of servers.
     Ensemble(String),
     /// Something else worth a warning.
@@ -107,40 +100,33 @@ impl Note {
 
 impl fmt::Display for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::JvmOnly { flag, origin } => {
-                write!(f, "{origin}: {flag} is ignored: JVM only")
+        let text = match self {
+            Self::JvmOnly { flag, origin } => format!("{origin}: {flag} is ignored: JVM only"),
+            Self::UnknownKey { key, origin, nearest: None } => {
+                format!("{origin}: unknown setting {key} has no effect")
             }
-            Self::UnknownKey { key, origin, nearest } => {
-                write!(f, "{origin}: unknown setting {key} has no effect")?;
-                match nearest {
-                    Some(nearest) => write!(f, ". Did you mean {nearest}?"),
-                    None => Ok(()),
-                }
+            Self::UnknownKey { key, origin, nearest: Some(nearest) } => {
+                format!("{origin}: unknown setting {key} has no effect. Did you mean {nearest}?")
             }
             Self::WrongPlace { key, origin, instead } => {
-                write!(f, "{origin}: {key} has no effect here. {instead}")
+                format!("{origin}: {key} has no effect here. {instead}")
             }
             Self::DefaultUsed { key, origin, value, allowed, used } => {
                 let value = hide_value(key, value);
-                write!(f, "{origin}: {key}={value} is not {allowed}, so the default {used} is used")
+                format!("{origin}: {key}={value} is not {allowed}, so the default {used} is used")
             }
             Self::Adjusted { key, origin, value, allowed, used } => {
                 let value = hide_value(key, value);
-                write!(f, "{origin}: {key}={value} must be {allowed}, so {used} is used")
+                format!("{origin}: {key}={value} must be {allowed}, so {used} is used")
             }
             Self::Overwritten { key, origin } => {
-                write!(f, "{origin}: {key} is set again further down, and the last line wins")
+                format!("{origin}: {key} is set again further down, and the last line wins")
             }
             Self::RelativePath { path } => {
-                write!(f, "{path} is relative. Prepend ./ to indicate that you're sure!")
+                format!("{path} is relative. Prepend ./ to indicate that you're sure!")
             }
-            Self::UnloadableClass { class, origin } => write!(
-                f,
-                "{origin}: Problems loading {class}: Oxkeeper cannot load Java classes, so its scheme \
-                 is not available"
-            ),
-            Self::Ensemble(text) | Self::Other(text) => f.write_str(text),
-        }
+            Self::Ensemble(text) | Self::Other(text) => text.clone(),
+        };
+        f.write_str(&bounded::shorten(&text))
     }
 }

@@ -27,12 +27,12 @@ pub struct SaslSettings {
 impl SaslSettings {
     pub(crate) fn read(settings: Settings<'_>) -> Self {
         let owned = |name| settings.text(name).map(str::to_owned);
-        let is_true = |name| settings.is(name, "true");
+        let is_true = |name| settings.is_exactly(name, "true");
         SaslSettings {
             named_section: owned("zookeeper.sasl.serverconfig"),
             super_password: owned(SUPER_PASSWORD),
             fips_mode: settings.trimmed_bool("zookeeper.fips-mode"),
-            require_kerberos_config: is_true("zookeeper.requireKerberosConfig"),
+            require_kerberos_config: settings.bool("zookeeper.requireKerberosConfig"),
             auth_to_local: settings
                 .text("zookeeper.security.auth_to_local")
                 .unwrap_or("DEFAULT")

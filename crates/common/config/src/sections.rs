@@ -63,7 +63,7 @@ pub fn storage(settings: Settings<'_>, notes: &mut Vec<Note>) -> Storage {
         preallocate_bytes: preallocate_bytes(settings),
         fsync_warning_threshold_ms: settings
             .long_count(FSYNC_WARNING, u32::try_from(old_fsync_warning).unwrap_or(u32::MAX)),
-        force_sync: !settings.is("zookeeper.forceSync", "no"),
+        force_sync: !settings.is_exactly("zookeeper.forceSync", "no"),
         flush_delay_ms,
         max_write_queue_poll_time_ms: settings.long_count("zookeeper.maxWriteQueuePollTime", third),
         max_batch_size: settings.cap("zookeeper.maxBatchSize", Some(1000)),
@@ -125,7 +125,7 @@ fn disk_limit(settings: Settings<'_>) -> Result<Option<Size>, Error> {
 pub fn tree(settings: Settings<'_>, notes: &mut Vec<Note>) -> Tree {
     let never_used_ms = settings.long_count("znode.container.maxNeverUsedIntervalMs", 0);
     Tree {
-        skip_acl: settings.is("zookeeper.skipACL", "yes"),
+        skip_acl: settings.is_exactly("zookeeper.skipACL", "yes"),
         enforce_quota: settings.bool("zookeeper.enforceQuota"),
         extended_types: settings.bool("zookeeper.extendedTypesEnabled"),
         emulate_353_ttl: settings.bool("zookeeper.emulate353TTLNodes"),
@@ -258,9 +258,9 @@ fn weight(
     }
 }
 
-pub fn auth(settings: Settings<'_>, notes: &mut Vec<Note>) -> Result<Auth, Error> {
+pub fn auth(settings: Settings<'_>) -> Result<Auth, Error> {
     let digest_enabled = settings.bool_or_true("zookeeper.DigestAuthenticationProvider.enabled");
-    let extra_providers = extra_providers(settings, notes);
+    let extra_providers = extra_providers(settings);
     let mut offered: BTreeSet<&str> = extra_providers.iter().map(|p| p.scheme()).collect();
     offered.insert("ip");
     if digest_enabled {
@@ -270,6 +270,7 @@ pub fn auth(settings: Settings<'_>, notes: &mut Vec<Note>) -> Result<Auth, Error
     Ok(Auth {
         digest_enabled,
         digest_algorithm: digest_algorithm(settings)?,
+        java_encoding: settings.0.java_encoding().to_owned(),
         super_digest: owned("zookeeper.DigestAuthenticationProvider.superDigest"),
         sasl_super_users: sasl_super_users(settings.0),
         x509_super_user: owned("zookeeper.X509AuthenticationProvider.superUser"),
@@ -320,23 +321,14 @@ pub const PROVIDERS: [(&str, AuthProvider); 6] = [
     ("org.apache.zookeeper.server.auth.KeyAuthenticationProvider", AuthProvider::Key),
 ];
 
-/// The schemes of `authProvider.*`. A class without a counterpart is skipped with a
-/// warning, as Java does with one it cannot load.
-fn extra_providers(settings: Settings<'_>, notes: &mut Vec<Note>) -> Vec<AuthProvider> {
-    let mut providers = BTreeSet::new();
-    for (name, property) in settings.0.iter() {
-        if !name.starts_with("zookeeper.authProvider.") {
-            continue;
-        }
-        let class = property.value.as_str();
-        let Some((_, provider)) = PROVIDERS.into_iter().find(|(known, _)| *known == class) else {
-            let origin = property.origin.clone();
-            notes.push(Note::UnloadableClass { class: class.to_owned(), origin });
-            continue;
-        };
-        providers.insert(provider);
-    }
-    providers.into_iter().collect()
+/// The schemes of `authProvider.*`. The module `protection` refuses all other classes.
+fn extra_providers(settings: Settings<'_>) -> Vec<AuthProvider> {
+    let is_named = |class: &str| {
+        settings.0.iter().any(|(name, property)| {
+            name.starts_with("zookeeper.authProvider.") && property.value == class
+        })
+    };
+    PROVIDERS.into_iter().filter(|(class, _)| is_named(class)).map(|(_, it)| it).collect()
 }
 
 fn enforced_schemes(
@@ -356,7 +348,7 @@ fn enforced_schemes(
                 reason: format!("{ENABLED} is true {SCHEMES} must be  configured."),
             });
         };
-        list.split(',').map(values::trim).map(str::to_owned).collect()
+        list.split(',').map(values::trim).map(str::to_ascii_lowercase).collect()
     };
     match schemes.iter().find(|scheme| !offered.contains(scheme.as_str())) {
         Some(scheme) => Err(Error::Rules {
@@ -375,8 +367,7 @@ pub fn four_letter_words(settings: Settings<'_>) -> FourLetterWords {
     let mut words = values::comma_list(listed);
     let all = words.iter().any(|word| word == "*");
     words.retain(|word| word != "*");
-    // The whitelist wants the exact word, unlike the read-only mode itself.
-    if settings.is("readonlymode.enabled", "true") {
+    if settings.bool("readonlymode.enabled") {
         words.push("isro".to_owned());
     }
     // zkServer.sh status depends on it.
@@ -454,12 +445,20 @@ pub fn check_console_threshold(settings: Settings<'_>) -> Option<Note> {
     settings.adjusted(NAME, "a level such as INFO or WARN", "INFO")
 }
 
+/// The authentication scheme of TLS clients.
+pub fn tls_scheme(settings: Settings<'_>) -> &str {
+    match settings.text("zookeeper.ssl.authProvider") {
+        Some(scheme) if !scheme.eq_ignore_ascii_case("x509") => scheme,
+        _ => "x509",
+    }
+}
+
 /// Registers the authentication scheme of TLS clients, unless it is a custom one.
 pub fn register_tls_provider(
     source: &Source,
     properties: &mut SystemProperties,
 ) -> Result<(), Error> {
-    let scheme = properties.value("zookeeper.ssl.authProvider").unwrap_or("x509").to_owned();
+    let scheme = tls_scheme(Settings(properties)).to_owned();
     let provider = format!("zookeeper.authProvider.{scheme}");
     if properties.value(&provider).is_some() {
         return Ok(());
@@ -483,11 +482,16 @@ pub fn register_tls_provider(
 const FACTORY: &str = "zookeeper.serverCnxnFactory";
 const NETTY: &str = "org.apache.zookeeper.server.NettyServerCnxnFactory";
 
-/// The setting that a TLS client port needs and does not have.
+/// The setting that a TLS port beside `clientPort` needs and does not have.
 pub fn missing_for_tls(settings: Settings<'_>) -> Option<String> {
     let keys = ["zookeeper.ssl.keyStore.location", "zookeeper.oxkeeper.tls.dir"];
     if keys.into_iter().all(|name| settings.text(name).is_none_or(str::is_empty)) {
         return Some("ssl.keyStore.location or oxkeeper.tls.dir".to_owned());
+    }
+    if crate::tls_dir::forbids_second_port(settings) {
+        return Some(
+            "client.portUnification=true, which lets the other port accept plain text,".into(),
+        );
     }
     let has_other_factory = settings.text(FACTORY).is_some_and(|factory| factory != NETTY);
     has_other_factory.then(|| format!("serverCnxnFactory={NETTY}"))

@@ -1,11 +1,14 @@
 //! Security settings that cannot be honoured. A server must not run with less protection than it
 //! was configured with, so these stop the start.
 
-use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use bounded::Limit;
 
 use crate::settings::Settings;
 use crate::static_file::StaticFile;
-use crate::{Error, SystemProperties, jaas_file, parse_properties};
+use crate::{Error, SystemProperties, jaas_file, parse_properties, sections};
 
 const X509_PROVIDER: &str = "org.apache.zookeeper.server.auth.X509AuthenticationProvider";
 
@@ -24,15 +27,21 @@ pub fn check(read: &StaticFile, properties: &SystemProperties) -> Result<(), Err
         check_revocation(settings, "ssl.quorum.crl")?;
     }
     check_security_manager(properties)?;
+    // Kerberos reads this file later, and a pipe can be read only once.
+    if let Some(path) = properties.value("java.security.krb5.conf").map(Path::new)
+        && path.is_file()
+    {
+        read_optional(path)?;
+    }
     check_security_properties(properties, client_tls || quorum_tls)
 }
 
 /// The provider decides which certificates are accepted, so no other class can stand in for it.
 fn check_tls_provider(settings: Settings<'_>) -> Result<(), Error> {
     const SCHEME: &str = "zookeeper.ssl.authProvider";
-    let scheme = settings.text(SCHEME).unwrap_or("x509");
+    let scheme = sections::tls_scheme(settings);
     let key = format!("zookeeper.authProvider.{scheme}");
-    let cure = "Remove the setting to accept every certificate that ssl.trustStore.location trusts";
+    let cure = "Remove the setting to accept every certificate that the trust store trusts";
     match settings.text(&key) {
         Some(X509_PROVIDER) => Ok(()),
         None if scheme == "x509" => Ok(()),
@@ -67,7 +76,7 @@ fn check_revocation(settings: Settings<'_>, instead: &str) -> Result<(), Error> 
 
 fn check_security_manager(properties: &SystemProperties) -> Result<(), Error> {
     const NAME: &str = "java.security.manager";
-    match properties.lookup(NAME) {
+    match properties.lookup(NAME).map(str::to_ascii_lowercase).as_deref() {
         None | Some("allow" | "disallow") => Ok(()),
         Some(_) => Err(Settings(properties).unusable(
             NAME,
@@ -81,8 +90,7 @@ fn check_security_manager(properties: &SystemProperties) -> Result<(), Error> {
 fn check_security_properties(properties: &SystemProperties, uses_tls: bool) -> Result<(), Error> {
     const NAME: &str = "java.security.properties";
     let Some(named) = properties.lookup(NAME) else { return Ok(()) };
-    // A JVM ignores a file that it cannot read.
-    let bytes = fs::read(jaas_file::path_of_url(named)).unwrap_or_default();
+    let bytes = read_optional(&jaas_file::path_of_url(named))?;
     for entry in parse_properties(&bytes).unwrap_or_default().iter() {
         let instead = match entry.key.as_str() {
             key if key.starts_with("login.config") => {
@@ -104,4 +112,12 @@ fn check_security_properties(properties: &SystemProperties, uses_tls: bool) -> R
         return Err(Settings(properties).unusable(NAME, reason));
     }
     Ok(())
+}
+
+/// A file that a JVM ignores if it cannot open it. It would read a large one, so that is an error.
+fn read_optional(path: &Path) -> Result<Vec<u8>, Error> {
+    match bounded::read(path, Limit::Config) {
+        Err(error) if error.kind() == ErrorKind::FileTooLarge => Err(Error::of_file(path, error)),
+        result => Ok(result.unwrap_or_default()),
+    }
 }

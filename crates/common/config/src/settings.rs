@@ -103,8 +103,13 @@ impl<'a> Settings<'a> {
         self.text(name).is_none_or(values::lenient_bool)
     }
 
-    /// Whether the value is exactly this word.
+    /// Whether the value is this word, in any case.
     pub fn is(self, name: &str, word: &str) -> bool {
+        self.text(name).is_some_and(|text| text.eq_ignore_ascii_case(word))
+    }
+
+    /// Whether the value is this word in lower case; see [`Style::ExactWord`].
+    pub fn is_exactly(self, name: &str, word: &str) -> bool {
         self.text(name) == Some(word)
     }
 

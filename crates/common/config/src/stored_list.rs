@@ -17,6 +17,7 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use membership::{Member, Membership, Properties, Quorum, ReadOptions};
 use sha1::{Digest, Sha1};
 
@@ -159,7 +160,8 @@ impl StoredList {
         if !path.exists() || is_wiped(data_dir) {
             return Ok(None);
         }
-        let text = fs::read_to_string(path).map_err(|error| error.to_string())?;
+        let text =
+            bounded::read_to_string(path, Limit::Config).map_err(|error| error.to_string())?;
         Self::decode(&text, &ReadOptions { several_addresses: true, oracle }).map(Some)
     }
 

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::{env, fs, io};
+use std::{env, io};
+
+use bounded::Limit;
 
 use crate::java_command::{JavaCommand, argument_file, is_main_class};
 use crate::{Note, Origin, jvm_options, secrets, text, values};
@@ -105,6 +107,7 @@ impl SystemProperties {
             ("user.name", variable("USER").or_else(|| variable("USERNAME"))),
             ("user.dir", env::current_dir().ok().map(|dir| dir.display().to_string())),
             ("java.io.tmpdir", Some(env::temp_dir().display().to_string())),
+            ("native.encoding", locale_encoding(&variable)),
             ("file.separator", Some(std::path::MAIN_SEPARATOR.to_string())),
         ];
         self.jvm.extend(platform.into_iter().filter_map(|(name, value)| {
@@ -136,6 +139,14 @@ impl SystemProperties {
     /// but including properties of the Java platform such as `user.home`.
     pub fn lookup(&self, name: &str) -> Option<&str> {
         self.value(name).or_else(|| Some(self.jvm_property(name)?.value.as_str()))
+    }
+
+    /// The default encoding of Java before 18: `file.encoding`, or else the locale's.
+    pub fn java_encoding(&self) -> &str {
+        match self.lookup("file.encoding") {
+            None | Some("COMPAT") => self.lookup("native.encoding").unwrap_or("US-ASCII"),
+            Some(named) => named,
+        }
     }
 
     pub(crate) fn jvm_property(&self, name: &str) -> Option<&Property> {
@@ -248,7 +259,7 @@ impl SystemProperties {
         let bytes = if self.other_directory.is_some() && file.exists() && !file.is_file() {
             Err(io::Error::other("it is not a regular file"))
         } else {
-            fs::read(&file)
+            bounded::read(&file, Limit::Config)
         };
         self.options_files.push(file);
         match bytes {
@@ -309,7 +320,10 @@ impl SystemProperties {
         } else {
             secrets::hide_in_text(definition)
         };
-        self.ignore(&format!("-D{shown}"), origin);
+        // Digest logins depend on the encoding.
+        if name != "file.encoding" {
+            self.ignore(&format!("-D{shown}"), origin);
+        }
         let property = Property { value: value.to_owned(), origin: origin.clone() };
         self.jvm.insert(name.into_owned(), property);
     }
@@ -326,6 +340,14 @@ impl SystemProperties {
 /// One byte that is not UTF-8 must not hide the other options of a variable.
 fn variable(name: &str) -> Option<String> {
     env::var_os(name).map(|value| value.to_string_lossy().into_owned())
+}
+
+/// The encoding that the name of the locale has, as in `zh_CN.GBK`.
+fn locale_encoding(variable: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let mut names = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().filter_map(variable);
+    let name = names.find(|name| !name.is_empty())?;
+    let (_, rest) = name.split_once('.')?;
+    rest.split('@').next().map(str::to_owned)
 }
 
 /// Properties of the Java platform. `java.security.auth.login.config` and the
@@ -384,6 +406,21 @@ mod tests {
         );
         let values: Vec<_> = properties.iter().map(|(_, p)| p.value.as_str()).collect();
         assert_eq!(values, ["0", "1", "2", "3", "4"]);
+    }
+
+    #[test]
+    fn javas_encoding_is_that_of_the_flag_or_of_the_locale() {
+        for (locale, flag, wanted) in [
+            ("", "", "US-ASCII"),
+            ("POSIX", "", "US-ASCII"),
+            ("de_DE.ISO-8859-15@euro", "", "ISO-8859-15"),
+            ("zh_CN.GBK", "-Dfile.encoding=COMPAT", "GBK"),
+            ("zh_CN.GBK", "-Dfile.encoding=UTF-8", "UTF-8"),
+        ] {
+            let variable = |name: &str| (name == "LANG").then(|| locale.to_owned());
+            let properties = SystemProperties::of_server(variable, &[flag.to_owned()]);
+            assert_eq!(properties.java_encoding(), wanted, "{locale} {flag}");
+        }
     }
 
     #[test]

@@ -2,6 +2,8 @@
 
 use std::io::{self, BufRead};
 
+use bounded::Limit;
+
 const UTF8_BOM: &[u8] = b"\xef\xbb\xbf";
 
 /// Reads lines that end in LF, CRLF or CR. Byte order marks are dropped and UTF-16 becomes UTF-8;
@@ -12,6 +14,7 @@ pub struct LineReader<R> {
     /// `None` until the first bytes were seen.
     encoding: Option<Encoding>,
     after_cr: bool,
+    limit: Limit,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,9 +24,14 @@ enum Encoding {
 }
 
 impl<R: BufRead> LineReader<R> {
-    /// A reader at the start of `input`.
+    /// A reader at the start of `input`, for lines as long as those of an export.
     pub fn new(input: R) -> Self {
-        LineReader { input, encoding: None, after_cr: false }
+        Self::with_limit(input, Limit::Record)
+    }
+
+    /// A reader for which a line above `limit` is an error.
+    pub fn with_limit(input: R, limit: Limit) -> Self {
+        LineReader { input, encoding: None, after_cr: false, limit }
     }
 
     fn read_line(&mut self) -> io::Result<Option<Vec<u8>>> {
@@ -65,6 +73,7 @@ impl<R: BufRead> LineReader<R> {
             let buffer = self.input.fill_buf()?;
             let end = buffer.iter().position(|byte| matches!(byte, b'\n' | b'\r'));
             let length = end.unwrap_or(buffer.len());
+            self.limit.check((line.len() + length) as u64)?;
             line.extend_from_slice(&buffer[..length]);
             self.after_cr = buffer.get(length) == Some(&b'\r');
             self.input.consume(length + usize::from(end.is_some()));
@@ -88,6 +97,7 @@ impl<R: BufRead> LineReader<R> {
                 (0x0a | 0x0d, _) => is_terminated = true,
                 _ => units.push(unit),
             }
+            self.limit.check(size_of_val(&units[..]) as u64)?;
         }
         line.extend_from_slice(String::from_utf16_lossy(&units).as_bytes());
         Ok(is_terminated)
@@ -113,14 +123,20 @@ impl<R: BufRead> Iterator for LineReader<R> {
 
 /// The lines of a file, see [`LineReader`].
 pub fn lines(bytes: &[u8]) -> Vec<Vec<u8>> {
+    each_line(bytes).collect()
+}
+
+fn each_line(bytes: &[u8]) -> impl Iterator<Item = Vec<u8>> {
     // The only possible error is half a UTF-16 unit at the end, as left by `echo >> file`.
     let bytes = if is_utf16(bytes) { &bytes[..bytes.len() & !1] } else { bytes };
-    LineReader::new(bytes).map_while(Result::ok).collect()
+    LineReader::new(bytes).map_while(Result::ok)
 }
 
 /// A file as text, with LF between its lines and none after the last.
 pub fn decode(bytes: &[u8]) -> String {
-    lines(bytes).iter().map(|line| decode_line(line)).collect::<Vec<_>>().join("\n")
+    let mut text: String = each_line(bytes).map(|line| decode_line(&line) + "\n").collect();
+    text.pop();
+    text
 }
 
 /// As [`decode`], but a file that is not UTF-16 keeps its line endings.
@@ -180,6 +196,15 @@ mod tests {
                 let bytewise = LineReader::new(BufReader::with_capacity(1, &file[..]));
                 assert_eq!(bytewise.map(Result::unwrap).collect::<Vec<_>>(), lines(&file));
             }
+        }
+    }
+
+    #[test]
+    fn an_endless_line_is_refused_in_each_encoding() {
+        for start in [&b"a"[..], b"\xff\xfe"] {
+            let input = BufReader::new(io::Read::chain(start, io::repeat(b'x')));
+            let line = LineReader::with_limit(input, Limit::Value).next().unwrap();
+            assert_eq!(line.unwrap_err().kind(), io::ErrorKind::FileTooLarge);
         }
     }
 

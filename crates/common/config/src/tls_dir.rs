@@ -28,6 +28,15 @@ pub fn apply(
 ) -> Result<(), Error> {
     let Some(mode) = mode(Settings(properties))? else { return Ok(()) };
     let is_required = mode == TlsMode::Require;
+    if forbids_second_port(Settings(properties))
+        && read.secure_client_port.is_some()
+        && read.client_port.is_some()
+    {
+        let reason = "it requires TLS, but beside secureClientPort, clientPort would accept plain \
+                      text. Remove one of the two ports, or allow plain text there with \
+                      client.portUnification=true, or everywhere with oxkeeper.tls.mode=prefer";
+        return Err(Settings(properties).unusable(DIR, reason));
+    }
     read.tls_mode = Some(mode);
     read.ssl_quorum.get_or_insert(mode != TlsMode::Allow);
     read.port_unification.get_or_insert(!is_required);
@@ -44,14 +53,13 @@ pub fn apply(
              when all servers and clients use TLS"
                 .to_owned(),
         ));
-    } else if read.secure_client_port.is_some() && read.client_port.is_some() {
-        notes.push(Note::Other(
-            "clientPort accepts connections without TLS, because secureClientPort is set. Remove \
-             one of the two to require TLS"
-                .to_owned(),
-        ));
     }
     Ok(())
+}
+
+/// Whether `clientPort` must accept only TLS, which it would not beside a `secureClientPort`.
+pub fn forbids_second_port(settings: Settings<'_>) -> bool {
+    matches!(mode(settings), Ok(Some(TlsMode::Require))) && !settings.0.is_true(UNIFIED)
 }
 
 /// Whether `clientPort` takes the place of `secureClientPort`.

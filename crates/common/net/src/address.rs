@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 /// Whether a name or an address means this machine, without a lookup.
 pub fn is_loopback(host: &str) -> bool {
-    host == "localhost" || ip(host).is_some_and(|ip| ip.is_loopback())
+    host.eq_ignore_ascii_case("localhost") || ip(host).is_some_and(|ip| ip.is_loopback())
 }
 
 /// Whether a listener at this host takes connections to every address.

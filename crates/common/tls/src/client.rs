@@ -52,14 +52,14 @@ fn build(
 }
 
 impl ServerKeys {
-    /// The same keys and authorities, for connecting to other servers. Host names are left to
+    /// The configuration for connecting to other servers. Host names are left to
     /// [`crate::QuorumHostCheck`], which needs the peer's address.
     ///
     /// # Errors
     /// As [`client_config`].
     pub fn connecting(&self, settings: &Settings) -> Result<Arc<ClientConfig>, Error> {
-        let validator = self.validator.clone().ok_or_else(|| no_trust_store(settings))?;
-        let stores = Stores { validator, keys: Some(self.key_manager.clone()) };
+        let validator = self.trust.of_servers.clone().ok_or_else(|| no_trust_store(settings))?;
+        let stores = Stores { validator, keys: Some(self.client_keys.clone()) };
         let stores = Reloadable::new(Vec::new(), move || Ok::<_, Error>(stores.clone()))?;
         config_of(settings, ClientSide { stores, report: None, checks_names: false })
     }
@@ -97,7 +97,8 @@ struct Stores {
 impl Stores {
     fn load(settings: &Settings) -> Result<Self, Error> {
         let validator = trust_store(settings)?.validator(settings)?;
-        let keys = settings.key_store.as_ref().map(|store| KeyManager::load(store, settings));
+        let keys =
+            settings.client_key_store.as_ref().map(|store| KeyManager::load(store, settings));
         Ok(Stores { validator: Arc::new(validator), keys: keys.transpose()?.map(Arc::new) })
     }
 }

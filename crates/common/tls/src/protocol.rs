@@ -20,9 +20,9 @@ impl Versions {
     pub fn parse(list: &str) -> Result<Self, &'static str> {
         let mut versions: Vec<&SupportedProtocolVersion> = Vec::new();
         for name in names(list) {
-            match name {
-                "TLSv1.3" => versions.push(&TLS13),
-                "TLSv1.2" => versions.push(&TLS12),
+            match name.to_ascii_uppercase().as_str() {
+                "TLSV1.3" => versions.push(&TLS13),
+                "TLSV1.2" => versions.push(&TLS12),
                 "TLS" => versions.extend(Self::all().0),
                 _ => warn!(
                     "Ignoring the unsupported protocol {name}; only TLSv1.2 and TLSv1.3 are \
@@ -49,7 +49,7 @@ impl Suites {
         let known = aws_lc_rs::ALL_CIPHER_SUITES;
         let mut suites = Vec::new();
         for name in names(list) {
-            match known.iter().find(|suite| java_name(suite.suite()) == name) {
+            match known.iter().find(|suite| java_name(suite.suite()).eq_ignore_ascii_case(name)) {
                 Some(suite) => suites.push(*suite),
                 None => warn!("Ignoring the unsupported cipher suite {name}"),
             }

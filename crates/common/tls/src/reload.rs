@@ -1,10 +1,10 @@
 //! Keeps what was loaded from key and certificate files up to date with them.
 
 use std::fmt;
-use std::fs;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
+use bounded::Limit;
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
@@ -143,6 +143,7 @@ fn fingerprints(paths: &[PathBuf]) -> Vec<Option<Fingerprint>> {
         hash: Sha256::digest(&bytes).into(),
         is_truncated: is_truncated_pem(&bytes),
     };
-    let read = |path: &PathBuf| path.is_file().then(|| fs::read(path).ok())?;
+    let read =
+        |path: &PathBuf| path.is_file().then(|| bounded::read(path, Limit::Credentials).ok())?;
     paths.iter().map(|path| read(path).map(of)).collect()
 }

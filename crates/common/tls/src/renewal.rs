@@ -29,8 +29,8 @@ pub(crate) struct Peers {
 #[derive(Clone, Copy)]
 enum Check {
     Usage(Use),
-    Dates,
-    Trust,
+    Dates(Use),
+    Trust(Use),
     CipherSuites,
     Host(Use),
 }
@@ -38,13 +38,15 @@ enum Check {
 /// Why servers with the same settings refuse these keys, apart from host names and expiry.
 pub fn quorum_refusal(settings: &Settings, keys: &ServerKeys) -> Option<String> {
     let peers = Peers::servers(settings.clone(), Arc::new(|_, _| None));
-    let mut own = keys.certificates.iter().filter_map(|der| Certificate::parse(der).ok());
+    let own = keys.certificates.iter().chain(&keys.client_certificates);
+    let mut own = own.filter_map(|der| Certificate::parse(der).ok());
     // The others may trust this very certificate, which its own trust store need not have.
-    if own.any(|own| own.is_self_issued()) || peers.run(Check::Dates, keys).is_err() {
+    if own.any(|own| own.is_self_issued()) || !peers.is_in_date(keys) {
         return None;
     }
-    let reason = peers.checks().into_iter().find_map(|check| peers.run(check, keys).err())?;
-    Some(format!("{}: {reason}", peers.path()))
+    let refusal =
+        |check| Some(format!("{}: {}", peers.path_of(check), peers.run(check, keys).err()?));
+    peers.checks().into_iter().find_map(refusal)
 }
 
 impl Peers {
@@ -58,8 +60,8 @@ impl Peers {
 
     /// Decides whether `new` replaces `old`.
     pub fn review(&self, old: &ServerKeys, new: &ServerKeys) -> Result<(), Objection<ServerKeys>> {
-        let path = self.path();
-        let Some(reason) = self.regression(old, new) else {
+        let Some((path, reason)) = self.regression(old, new) else {
+            let path = self.path(Use::Server);
             if self.is_trusted(old, old) && !self.is_trusted(new, old) {
                 warn!(
                     "{path}: peers refuse the new certificate until they have the new trust store too"
@@ -69,12 +71,12 @@ impl Peers {
             return Ok(());
         };
         // A change of the trust store alone may be a revocation, which nothing must hold up.
-        if has_same_chains(old, new) || self.run(Check::Dates, old).is_err() {
+        if has_same_chains(old, new) || !self.is_in_date(old) {
             warn!("Peers will refuse {path}: {reason}");
             return Ok(());
         }
-        let instead =
-            ServerKeys::new(&self.settings, old.key_manager.clone(), new.validator.clone());
+        let (keys, client_keys) = (old.key_manager.clone(), old.client_keys.clone());
+        let instead = ServerKeys::new(&self.settings, keys, client_keys, new.trust.clone());
         let instead =
             instead.ok().filter(|_| self.is_trusted(old, new) || !self.is_trusted(old, old));
         let mut reason = format!(
@@ -86,36 +88,44 @@ impl Peers {
         Err(Objection { reason, instead })
     }
 
-    /// The first check that `old` passes and `new` does not.
-    fn regression(&self, old: &ServerKeys, new: &ServerKeys) -> Option<String> {
-        let failure = |check| self.run(check, new).err().filter(|_| self.run(check, old).is_ok());
-        self.checks().into_iter().find_map(failure).or_else(|| self.lost_names(old, new))
+    /// The key store and the reason of the first check that `old` passes and `new` does not.
+    fn regression(&self, old: &ServerKeys, new: &ServerKeys) -> Option<(String, String)> {
+        let failure = |check| {
+            self.run(check, old).ok()?;
+            Some((self.path_of(check), self.run(check, new).err()?))
+        };
+        let lost_names = || Some((self.path(Use::Server), self.lost_names(old, new)?));
+        self.checks().into_iter().find_map(failure).or_else(lost_names)
+    }
+
+    /// What the keys are presented for.
+    fn uses(&self) -> &'static [Use] {
+        if self.own_host.is_some() && self.settings.client_auth != ClientAuth::None {
+            &[Use::Server, Use::Client]
+        } else {
+            &[Use::Server]
+        }
     }
 
     fn checks(&self) -> Vec<Check> {
-        let mut checks = vec![
-            Check::Usage(Use::Server),
-            Check::Dates,
-            Check::Trust,
-            Check::CipherSuites,
-            Check::Host(Use::Server),
-        ];
-        if self.own_host.is_some() && self.settings.client_auth != ClientAuth::None {
-            checks.extend([Check::Usage(Use::Client), Check::Host(Use::Client)]);
-        }
-        checks
+        let of_use = |&usage: &Use| {
+            [Check::Usage(usage), Check::Dates(usage), Check::Trust(usage), Check::Host(usage)]
+        };
+        self.uses().iter().flat_map(of_use).chain([Check::CipherSuites]).collect()
     }
 
     fn run(&self, check: Check, keys: &ServerKeys) -> Result<(), String> {
         match check {
-            Check::Dates => any_key(keys, |key| of_leaf(key, |own| own.check_dates(now()))),
-            Check::Usage(usage) => any_key(keys, |key| match &keys.validator {
+            Check::Dates(usage) => {
+                any_key(keys, usage, |key| of_leaf(key, |own| own.check_dates(now())))
+            }
+            Check::Usage(usage) => any_key(keys, usage, |key| match keys.validator(usage) {
                 // A certificate that is itself in the trust store needs no usage.
                 Some(validator) if validate(validator, key, usage).is_ok() => Ok(()),
                 _ => of_leaf(key, |own| own.check_use(usage)),
             }),
-            Check::Trust => self.trust(keys, keys),
-            Check::CipherSuites => any_key(keys, |key| self.cipher_suites(key)),
+            Check::Trust(usage) => self.trust(keys, keys, usage),
+            Check::CipherSuites => any_key(keys, Use::Server, |key| self.cipher_suites(key)),
             Check::Host(usage) => {
                 let checked = self.own_host.as_ref().and_then(|check| check(keys, usage));
                 checked.unwrap_or(Ok(())).map_err(|mismatch| mismatch.to_string())
@@ -123,15 +133,19 @@ impl Peers {
         }
     }
 
+    fn is_in_date(&self, keys: &ServerKeys) -> bool {
+        self.uses().iter().all(|usage| self.run(Check::Dates(*usage), keys).is_ok())
+    }
+
     fn is_trusted(&self, keys: &ServerKeys, by: &ServerKeys) -> bool {
-        self.trust(keys, by).is_ok()
+        self.uses().iter().all(|usage| self.trust(keys, by, *usage).is_ok())
     }
 
     /// Outside a folder, a client port's trust store says nothing about what clients trust.
-    fn trust(&self, keys: &ServerKeys, by: &ServerKeys) -> Result<(), String> {
-        match &by.validator {
+    fn trust(&self, keys: &ServerKeys, by: &ServerKeys, usage: Use) -> Result<(), String> {
+        match by.validator(usage) {
             Some(validator) if self.own_host.is_some() || self.is_folder() => {
-                any_key(keys, |key| validate(validator, key, Use::Server))
+                any_key(keys, usage, |key| validate(validator, key, usage))
             }
             _ => Ok(()),
         }
@@ -173,12 +187,23 @@ impl Peers {
         stores.into_iter().flatten().all(|store| store.name == folder::SETTING)
     }
 
-    fn path(&self) -> String {
-        self.settings
-            .key_store
-            .as_ref()
-            .map(|store| store.path.display().to_string())
-            .unwrap_or_default()
+    /// The key store that a check is about.
+    fn path_of(&self, check: Check) -> String {
+        match check {
+            Check::Usage(usage)
+            | Check::Dates(usage)
+            | Check::Trust(usage)
+            | Check::Host(usage) => self.path(usage),
+            Check::CipherSuites => self.path(Use::Server),
+        }
+    }
+
+    fn path(&self, usage: Use) -> String {
+        let store = match usage {
+            Use::Server => &self.settings.key_store,
+            Use::Client => &self.settings.client_key_store,
+        };
+        store.as_ref().map(|store| store.path.display().to_string()).unwrap_or_default()
     }
 }
 
@@ -197,9 +222,10 @@ fn warn_of_dropped_names(path: &str, old: &ServerKeys, new: &ServerKeys) {
 /// Each handshake chooses a key that suits it, so one that passes is enough.
 fn any_key(
     keys: &ServerKeys,
+    usage: Use,
     check: impl Fn(&CertifiedKey) -> Result<(), String>,
 ) -> Result<(), String> {
-    keys.key_manager.keys().iter().map(|key| check(key)).reduce(Result::or).unwrap_or(Ok(()))
+    keys.keys(usage).keys().iter().map(|key| check(key)).reduce(Result::or).unwrap_or(Ok(()))
 }
 
 fn of_leaf(
@@ -218,6 +244,8 @@ fn validate(validator: &Validator, key: &CertifiedKey, usage: Use) -> Result<(),
 }
 
 fn has_same_chains(old: &ServerKeys, new: &ServerKeys) -> bool {
-    let old = old.key_manager.keys().iter().map(|key| &key.cert);
-    old.eq(new.key_manager.keys().iter().map(|key| &key.cert))
+    [Use::Server, Use::Client].into_iter().all(|usage| {
+        let old = old.keys(usage).keys().iter().map(|key| &key.cert);
+        old.eq(new.keys(usage).keys().iter().map(|key| &key.cert))
+    })
 }

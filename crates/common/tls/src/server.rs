@@ -10,7 +10,7 @@ use crate::client_verifier::ClientVerifier;
 use crate::key_manager::KeyManager;
 use crate::renewal::{OwnHostCheck, Peers};
 use crate::{
-    ClientAuth, Error, Problem, Reloadable, Settings, StoreFile, Validator, client, folder,
+    ClientAuth, Error, Problem, Reloadable, Settings, StoreFile, Use, Validator, client, folder,
 };
 
 /// A listener's TLS configuration, and what it presents.
@@ -20,14 +20,41 @@ pub struct ServerKeys {
     pub config: Arc<ServerConfig>,
     /// The certificate of each key.
     pub certificates: Vec<CertificateDer<'static>>,
-    /// When the presented chain expires, in seconds since 1970.
+    /// Those that a member presents when it connects; the same without a client key store.
+    pub client_certificates: Vec<CertificateDer<'static>>,
+    /// When the first presented chain expires, in seconds since 1970.
     pub expiry_s: i64,
     pub(crate) key_manager: Arc<KeyManager>,
-    /// `None` if the port has no use for a trust store.
-    pub(crate) validator: Option<Arc<Validator>>,
+    pub(crate) client_keys: Arc<KeyManager>,
+    pub(crate) trust: Trust,
+}
+
+/// The trust stores that a port has a use for.
+#[derive(Debug, Clone)]
+pub(crate) struct Trust {
+    /// For the certificates of those who connect.
+    pub of_callers: Option<Arc<Validator>>,
+    /// For the certificates of listeners.
+    pub of_servers: Option<Arc<Validator>>,
 }
 
 impl ServerKeys {
+    /// The keys that are presented for this use.
+    pub(crate) fn keys(&self, usage: Use) -> &KeyManager {
+        match usage {
+            Use::Server => &self.key_manager,
+            Use::Client => &self.client_keys,
+        }
+    }
+
+    /// The trust store that judges the certificates for this use.
+    pub(crate) fn validator(&self, usage: Use) -> Option<&Validator> {
+        match usage {
+            Use::Server => self.trust.of_servers.as_deref(),
+            Use::Client => self.trust.of_callers.as_deref(),
+        }
+    }
+
     /// Loads the keys so that they can follow their files, except to a certificate that clients
     /// would refuse.
     ///
@@ -52,24 +79,30 @@ impl ServerKeys {
         Ok(keys.reviewed_by(move |old, new| peers.review(old, new)))
     }
 
-    /// A member also connects to others, so it needs the trust store whatever `clientAuth` says.
+    /// A member also connects to others, so it needs the stores of both sides.
     ///
     /// # Errors
     /// As [`server_keys`].
     pub fn for_quorum(settings: &Settings) -> Result<Self, Error> {
-        let mut keys = server_keys(settings)?;
-        if keys.validator.is_none() {
-            keys.validator = Some(Arc::new(client::trust_store(settings)?.validator(settings)?));
+        let ServerKeys { key_manager, mut client_keys, mut trust, .. } = server_keys(settings)?;
+        if trust.of_servers.is_none() {
+            trust.of_servers = Some(Arc::new(client::trust_store(settings)?.validator(settings)?));
         }
-        Ok(keys)
+        if let Some(store) = &settings.client_key_store
+            && settings.client_key_store != settings.key_store
+        {
+            client_keys = Arc::new(KeyManager::load(store, settings)?);
+        }
+        Self::new(settings, key_manager, client_keys, trust)
     }
 
     pub(crate) fn new(
         settings: &Settings,
         key_manager: Arc<KeyManager>,
-        validator: Option<Arc<Validator>>,
+        client_keys: Arc<KeyManager>,
+        trust: Trust,
     ) -> Result<Self, Error> {
-        let verifier = match (settings.client_auth, &validator) {
+        let verifier = match (settings.client_auth, &trust.of_callers) {
             (ClientAuth::None, _) => WebPkiClientVerifier::no_client_auth(),
             (_, None) => {
                 let prefix = settings.family.prefix();
@@ -88,9 +121,11 @@ impl ServerKeys {
         Ok(ServerKeys {
             config: Arc::new(config),
             certificates: key_manager.certificates(),
-            expiry_s: key_manager.expiry_s(),
+            client_certificates: client_keys.certificates(),
+            expiry_s: key_manager.expiry_s().min(client_keys.expiry_s()),
             key_manager,
-            validator,
+            client_keys,
+            trust,
         })
     }
 }
@@ -116,13 +151,16 @@ pub fn server_keys(settings: &Settings) -> Result<ServerKeys, Error> {
     {
         return Err(key_store.error(Problem::ClientCertificate));
     }
-    let validator = match &settings.trust_store {
+    let validator = match &settings.server_trust_store {
         Some(store) if settings.client_auth != ClientAuth::None => Some(store.validator(settings)?),
         // Only to check a renewal with.
         Some(store) if store.name == folder::SETTING => store.validator(settings).ok(),
         _ => None,
     };
-    ServerKeys::new(settings, key_manager, validator.map(Arc::new))
+    let of_callers = validator.map(Arc::new);
+    let is_one_store = settings.server_trust_store == settings.trust_store;
+    let of_servers = if is_one_store { of_callers.clone() } else { None };
+    ServerKeys::new(settings, key_manager.clone(), key_manager, Trust { of_callers, of_servers })
 }
 
 fn key_store(settings: &Settings) -> Result<&StoreFile, Error> {

@@ -48,10 +48,14 @@ pub enum ClientAuth {
 pub struct Settings {
     /// The group that they were read from.
     pub family: Family,
-    /// The local key and certificate chain.
+    /// The key and certificate chain that a listener presents.
     pub key_store: Option<StoreFile>,
-    /// The trusted certificates.
+    /// Those that are presented when connecting: `client.keyStore`, or else the same.
+    pub client_key_store: Option<StoreFile>,
+    /// The certificates that are trusted when connecting.
     pub trust_store: Option<StoreFile>,
+    /// Those that a listener trusts: `server.trustStore`, or else the same.
+    pub server_trust_store: Option<StoreFile>,
     /// Whether clients must present a certificate.
     pub client_auth: ClientAuth,
     /// Whether revocation lists are checked.
@@ -74,7 +78,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// [`StoreFile::has_pipe`] for either store.
+    /// [`StoreFile::has_pipe`] for any store.
     pub fn has_pipe(&self) -> bool {
         self.files().iter().any(|file| crate::store::is_pipe(file))
     }
@@ -94,14 +98,18 @@ impl Settings {
         let suites = Suites::parse(suites)
             .map_err(|reason| reader.error("ciphersuites", suites.unwrap_or_default(), reason))?;
         let dir = value(folder::PROPERTY).filter(|dir| !dir.is_empty()).map(Path::new);
+        let key_store = reader.store("keyStore")?.or_else(|| dir.map(folder::key_store));
+        // Java's client port has no such fallback: its x509 provider refuses everybody.
+        let trust_store = reader
+            .store("trustStore")?
+            .or_else(|| dir.map(folder::trust_store))
+            .or_else(|| reader.default_trust_store().filter(|_| family == Family::Servers));
         Ok(Settings {
             family,
-            key_store: reader.store("keyStore")?.or_else(|| dir.map(folder::key_store)),
-            // Java's client port has no such fallback: its x509 provider refuses everybody.
-            trust_store: reader
-                .store("trustStore")?
-                .or_else(|| dir.map(folder::trust_store))
-                .or_else(|| reader.default_trust_store().filter(|_| family == Family::Servers)),
+            client_key_store: reader.store("client.keyStore")?.or_else(|| key_store.clone()),
+            server_trust_store: reader.store("server.trustStore")?.or_else(|| trust_store.clone()),
+            key_store,
+            trust_store,
             default_trust_store: reader.default_trust_store(),
             allows_legacy: reader.allows_legacy()?,
             allows_lookup: reader.allows_lookup(),
@@ -122,19 +130,26 @@ impl Settings {
     }
 
     /// Reads the settings of the admin server. They are those between servers, except that
-    /// `protocol` does not apply, as in Java.
+    /// `protocol`, `client.keyStore` and `server.trustStore` do not apply, as in Java.
     ///
     /// # Errors
     /// [`Error::Setting`]
     pub fn read_for_admin<'a>(value: impl Fn(&str) -> Option<&'a str>) -> Result<Self, Error> {
-        let ignored = "zookeeper.ssl.quorum.protocol";
-        Self::read(Family::Servers, |name| value(name).filter(|_| name != ignored))
+        const IGNORED: [&str; 3] = [
+            "zookeeper.ssl.quorum.protocol",
+            "zookeeper.ssl.quorum.client.keyStore.location",
+            "zookeeper.ssl.quorum.server.trustStore.location",
+        ];
+        Self::read(Family::Servers, |name| if IGNORED.contains(&name) { None } else { value(name) })
     }
 
     /// The stores and their password files.
     pub fn files(&self) -> Vec<PathBuf> {
         let trusted = self.trust_store.as_ref().or(self.default_trust_store.as_ref());
-        self.key_store.iter().chain(trusted).flat_map(StoreFile::files).collect()
+        let mut stores = Vec::from_iter(self.key_store.iter().chain(&self.client_key_store));
+        stores.extend(trusted.into_iter().chain(&self.server_trust_store));
+        stores.dedup();
+        stores.into_iter().flat_map(StoreFile::files).collect()
     }
 }
 
@@ -219,7 +234,8 @@ impl<'a, V: Fn(&str) -> Option<&'a str>> Reader<'_, V> {
             return parse("enabledProtocols", enabled);
         }
         match (self.family, self.text("protocol")) {
-            (_, None) | (Family::Metrics, _) | (Family::Servers, Some("TLSv1.3")) => {
+            (_, None) | (Family::Metrics, _) => Ok(Versions::all()),
+            (Family::Servers, Some(protocol)) if protocol.eq_ignore_ascii_case("TLSv1.3") => {
                 Ok(Versions::all())
             }
             (_, Some(protocol)) => parse("protocol", protocol),

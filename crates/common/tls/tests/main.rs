@@ -7,5 +7,6 @@ mod handshake;
 mod key_choice;
 mod quorum_hosts;
 mod renewal;
+mod separate_stores;
 mod stores;
 mod subjects;

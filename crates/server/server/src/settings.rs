@@ -110,8 +110,11 @@ pub(crate) fn data_dirs(config: &Config) -> DataDirs {
 
 pub(crate) fn rules(config: &Config) -> Rules {
     let auth = &config.auth;
-    let digest =
-        Digest { algorithm: auth.digest_algorithm, super_digest: auth.super_digest.clone() };
+    let digest = Digest {
+        algorithm: auth.digest_algorithm,
+        super_digest: auth.super_digest.clone(),
+        locale: tree::Charset::named(&auth.java_encoding),
+    };
     let has_ensemble = auth.extra_providers.contains(&AuthProvider::Ensemble);
     let has_sasl = auth.extra_providers.contains(&AuthProvider::Sasl);
     let has_x509 = auth.extra_providers.contains(&AuthProvider::X509);

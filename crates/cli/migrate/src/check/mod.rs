@@ -93,7 +93,10 @@ pub(crate) async fn findings(
         }
         Err(errors) => {
             let fix = "correct it, restart Java, and check again";
-            found.extend(errors.parts().iter().map(|error| stop("configuration", error, fix)));
+            found.extend(errors.parts().iter().map(|error| match error {
+                config::Error::PlugIn { .. } => stop("plug-in", error, fix),
+                _ => stop("configuration", error, fix),
+            }));
         }
     }
     found.sort_by_key(|finding| !finding.stops);

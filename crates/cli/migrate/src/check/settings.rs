@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use admin::jmx_exporter::{Agent, Rules};
-use config::{Config, Note, SystemProperties};
+use config::{Config, SystemProperties};
 use server::Server;
 
 use super::{Finding, change, stop};
@@ -40,10 +40,7 @@ pub(super) fn agents(properties: &SystemProperties) -> Vec<Finding> {
 pub(super) fn all(config: &Config, java: &Launch) -> Vec<Finding> {
     let mut found = Vec::new();
     for note in config.notes.iter().filter(|note| !note.is_info()) {
-        found.push(match note {
-            Note::UnloadableClass { .. } => stop("plug-in", note, "move its clients to the scheme digest, sasl, x509 or ip, change their ACLs, and remove the setting"),
-            _ => change("setting", note, "correct or remove it"),
-        });
+        found.push(change("setting", note, "correct or remove it"));
     }
     if let Err(error) = Server::check(config) {
         found.push(stop(
@@ -68,30 +65,20 @@ pub(super) fn all(config: &Config, java: &Launch) -> Vec<Finding> {
 /// A JVM before release 18 hashes passwords and paths in its locale's encoding.
 fn locale(config: &Config, java: &Launch) -> Option<Finding> {
     let release = java_release(&java.program);
-    let of_locale = || {
-        let name = ["LC_ALL", "LC_CTYPE", "LANG"]
-            .iter()
-            .find_map(|name| java.variable(name).filter(|value| !value.is_empty()));
-        name.as_deref()
-            .and_then(|name| name.split(['.', '@']).nth(1))
-            .unwrap_or("US-ASCII")
-            .to_owned()
-    };
-    let encoding = match config.properties.lookup("file.encoding") {
-        None if release >= Some(18) => return None,
-        None | Some("COMPAT") => of_locale(),
-        Some(named) => named.to_owned(),
-    };
+    if release >= Some(18) && config.properties.lookup("file.encoding").is_none() {
+        return None;
+    }
+    let encoding = config.properties.java_encoding();
     let java = release.map_or("Java".to_owned(), |release| format!("Java {release}"));
     let what = format!(
-        "{java} uses the encoding {encoding}, and Oxkeeper UTF-8. A digest password outside ASCII gets another hash. \
+        "{java} uses the encoding {encoding}, and Oxkeeper UTF-8. \
          With paths outside ASCII, Java logs harmless digest mismatches while Oxkeeper leads, and after a rollback"
     );
     (!encoding.replace('-', "").eq_ignore_ascii_case("utf8")).then(|| {
         change(
             "locale",
             what,
-            "none is needed, except to set the ACLs of such a password again after the swap",
+            "none is needed, except that the ACLs which ZooKeeper before 3.7 made for a digest password outside ASCII must be set again",
         )
     })
 }

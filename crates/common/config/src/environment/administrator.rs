@@ -34,7 +34,9 @@ pub(super) fn options(variables: &Variables, entries: &Entries) -> Result<Vec<St
         return Err(invalid(PASSWORD, reason));
     }
     let algorithm = entries.get("DigestAuthenticationProvider.digestAlg");
-    if entries.get(SUPER_DIGEST).is_some() || algorithm.is_some_and(|name| name != "SHA1") {
+    if entries.get(SUPER_DIGEST).is_some()
+        || algorithm.is_some_and(|name| !name.eq_ignore_ascii_case("SHA1"))
+    {
         let reason = format!(
             "it cannot be combined with superDigest or digestAlg. Set {SUPER_DIGEST} and \
              {SUPER_USER_ONLY}=true instead"
@@ -62,7 +64,7 @@ pub(super) fn defaults(
         mounted.and_then(|file| files::value_in(file, key)).or(given.map(str::to_owned))
     };
     let is_decided = variables.has(PASSWORD)
-        || value(ENABLED).as_deref() == Some("false")
+        || value(ENABLED).is_some_and(|it| it.eq_ignore_ascii_case("false"))
         || value(ADDRESS).is_some();
     if is_decided {
         return (Vec::new(), None);

@@ -2,8 +2,10 @@
 //! last start generated, so that the edits outlast a change of the variables.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+
+use bounded::Limit;
 
 use super::settings::Entries;
 use crate::static_file::is_member_key;
@@ -30,7 +32,14 @@ pub(super) fn is_about_members(key: &str) -> bool {
 }
 
 pub(super) fn settings_of(path: &Path) -> Result<Option<Settings>, Error> {
-    let Ok(bytes) = fs::read(path) else { return Ok(None) };
+    let bytes = match bounded::read(path, Limit::Config) {
+        Ok(bytes) => bytes,
+        // Otherwise it would be replaced, and the operator's edits with it.
+        Err(error) if error.kind() == ErrorKind::FileTooLarge => {
+            return Err(Error::of_file(path, error));
+        }
+        Err(_) => return Ok(None),
+    };
     let entries = parse_properties(&bytes)
         .map_err(|source| Error::Syntax { path: path.display().to_string(), source })?;
     Ok(Some(entries.iter().map(|entry| (entry.key.clone(), entry.value.clone())).collect()))
@@ -50,7 +59,7 @@ impl Edits {
         let keys = keys.filter(|key| is_whole || now.contains_key(*key));
         let pairs =
             keys.map(|key| (key.clone(), (generated.get(key).cloned(), now.get(key).cloned())));
-        let text = text::decode(&fs::read(config).unwrap_or_default());
+        let text = text::decode(&bounded::read(config, Limit::Config).unwrap_or_default());
         let is_comment = |line: &&str| line.starts_with('#') && !line.starts_with(super::GENERATED);
         Ok(Edits {
             changed: pairs.filter(|(_, (before, after))| before != after).collect(),

@@ -4,6 +4,8 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
+
 use super::edits::{self, Edits};
 use super::settings::Entries;
 use super::{GENERATED, removed};
@@ -12,13 +14,16 @@ use crate::{Error, ServerId, escape_non_ascii, parse_properties, read_members, t
 
 /// Whether the operator has put a file there, as opposed to an earlier start.
 pub(super) fn is_provided(path: &Path) -> bool {
-    if !fs::read(path).is_ok_and(|bytes| text::decode(&bytes).contains(GENERATED)) {
+    if !bounded::read(path, Limit::Config)
+        .is_ok_and(|bytes| text::decode(&bytes).contains(GENERATED))
+    {
         return path.exists();
     }
     // Earlier releases kept no record, but wrote the same file into the data directory.
     let comparable = |path: &Path| {
         let mut settings = edits::settings_of(path).ok()??;
-        let is_dynamic = settings.get("reconfigEnabled").is_some_and(|it| it == "true");
+        let is_dynamic =
+            settings.get("reconfigEnabled").is_some_and(|it| it.eq_ignore_ascii_case("true"));
         settings.retain(|key, _| !(is_dynamic && edits::is_about_members(key)));
         Some(settings)
     };
@@ -31,7 +36,7 @@ pub(super) fn data_dir_of(file: &Path) -> Option<PathBuf> {
 }
 
 pub(super) fn value_in(file: &Path, key: &str) -> Option<String> {
-    let entries = parse_properties(&fs::read(file).ok()?).ok()?;
+    let entries = parse_properties(&bounded::read(file, Limit::Config).ok()?).ok()?;
     entries.iter().find(|entry| entry.key == key).map(|entry| entry.value.trim().to_owned())
 }
 
@@ -41,7 +46,10 @@ pub(super) fn keep_or_write_id(data_dir: &Path, id: i64) -> Result<i64, Error> {
     if !path.exists() {
         write(&path, &format!("{id}\n"), false)?;
     }
-    Ok(fs::read(&path).ok().and_then(|bytes| text::first_line(&bytes).parse().ok()).unwrap_or(id))
+    Ok(bounded::read(&path, Limit::Value)
+        .ok()
+        .and_then(|bytes| text::first_line(&bytes).parse().ok())
+        .unwrap_or(id))
 }
 
 /// Returns the option that names the file.
@@ -82,8 +90,8 @@ pub(super) fn keep_dynamic_list(
     let Some(named) = value_in(path, "dynamicConfigFile") else { return Ok(()) };
     // The volume may have been mounted elsewhere before.
     let list_path = path.with_file_name(Path::new(&named).file_name().unwrap_or_default());
-    let unreadable = |source| Error::Unreadable { path: list_path.display().to_string(), source };
-    let list = read_members(&fs::read(&list_path).map_err(unreadable)?)?;
+    let unreadable = |source| Error::of_file(&list_path, source);
+    let list = read_members(&bounded::read(&list_path, Limit::Config).map_err(unreadable)?)?;
     let Some(own) = list.members.get(&ServerId(id)) else {
         if entries.is_true("oxkeeper.bootstrapNeedsAllVoters") {
             warnings.extend(removed::set_aside(path, entries)?);

@@ -23,6 +23,7 @@ use self::image::Image;
 use self::settings::Entries;
 pub use self::variables::Variables;
 use self::volumes::Volumes;
+use crate::protection::foreign;
 use crate::secrets::hide_in_text;
 use crate::{Error, SystemProperties, jvm_options};
 
@@ -78,8 +79,10 @@ pub fn prepare(variables: &Variables, host_name: &str, root: &Path) -> Result<Pr
     }
     options.extend(administrator::options(variables, entries)?);
     for name in variables.unread() {
-        security::refuse_if_protective(variables, entries, &name)?;
-        restrictions::refuse_if_restrictive(variables, &name)?;
+        if !foreign::is_variable(&name) {
+            security::refuse_if_protective(variables, entries, &name)?;
+            restrictions::refuse_if_restrictive(variables, &name)?;
+        }
         warnings.push(format!("The variable {name} is unknown and has no effect"));
     }
     setup.check_winners()?;
@@ -192,7 +195,15 @@ impl<'a> Setup<'a> {
     }
 
     fn id(&self) -> i64 {
-        self.given_id.unwrap_or_else(|| servers::id_of_host(&self.list, self.host_name))
+        self.given_id.unwrap_or_else(|| servers::id_of_host(&self.lines(), self.host_name))
+    }
+
+    /// The lines among which the server finds its list.
+    fn lines(&self) -> servers::List {
+        let mounted = self.mounted.as_ref().and_then(|file| edits::settings_of(file).ok()?);
+        let mut lines = self.list.clone();
+        lines.extend(self.entries.list.iter().cloned().chain(mounted.unwrap_or_default()));
+        lines
     }
 
     fn keep_or_write_id(&mut self, data_dir: &Path) -> Result<i64, Error> {
@@ -216,6 +227,7 @@ impl<'a> Setup<'a> {
     fn add_servers(&mut self, id: i64) {
         let list = std::mem::take(&mut self.list);
         servers::add_to(&mut self.entries, list, self.image, self.variables, id, self.host_name);
+        self.warnings.extend(servers::prefer_listed_port(&mut self.entries, self.variables, id));
     }
 
     /// Writes the server's file, which is the public one with edits of its own.

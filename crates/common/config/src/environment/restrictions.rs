@@ -9,10 +9,10 @@ use super::image::Image;
 use super::settings::Entries;
 use super::variables::parse_flag;
 use super::{Variables, files, invalid, shown};
-use crate::keys::{self, Style};
+use crate::protection::foreign;
 use crate::protection::table::{Kind, RESTRICTIONS, ip};
 use crate::secrets::hide_in_text;
-use crate::{Error, Origin, SystemProperties, suggest};
+use crate::{Error, Origin, SystemProperties, keys, suggest};
 
 const UNKNOWN: &str = "is unknown and seems to restrict access, so it is not ignored. Correct its \
                        name, or remove it";
@@ -61,9 +61,7 @@ impl Restriction {
 
     /// Whether `other` is at least as strict.
     fn is_kept_by(&self, other: &str) -> bool {
-        let is_exact =
-            keys::by_key(self.key).is_some_and(|it| matches!(it.style, Style::ExactWord(_)));
-        if is_exact { other == self.value } else { self.kind.is_kept(&self.value, other) }
+        self.kind.is_kept(&self.value, other)
     }
 
     fn refuse(&self, cause: &str) -> Error {
@@ -191,7 +189,8 @@ pub(super) fn refuse_if_restrictive(variables: &Variables, name: &str) -> Result
 
 /// The same for an unknown key in a variable, such as `admin.enableserver=false`.
 pub(super) fn refuse_if_mistyped(variable: &str, key: &str, value: &str) -> Result<(), Error> {
-    if seems_restrictive(key.strip_prefix("zookeeper.").unwrap_or(key), value) {
+    let stem = key.strip_prefix("zookeeper.").unwrap_or(key);
+    if !foreign::is_key(key) && seems_restrictive(stem, value) {
         Err(invalid(variable, format!("the key {} {UNKNOWN}", shown(key))))
     } else {
         Ok(())

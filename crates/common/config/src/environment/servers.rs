@@ -6,6 +6,7 @@ use super::image::Image;
 use super::settings::{Entries, pairs};
 use super::{Variables, invalid, shown};
 use crate::Error;
+use crate::values::strict_bool;
 
 const CLIENT_PORT: &str = "2181";
 
@@ -66,20 +67,39 @@ pub(super) fn given_id(variables: &Variables) -> Result<Option<i64>, Error> {
     Ok(found)
 }
 
-/// The id of the only line that names this host, or else the host's ordinal plus one, or else 1.
-pub(super) fn id_of_host(list: &List, host_name: &str) -> i64 {
+/// The id of a server that is given none: that of the only line that names this host or a wildcard
+/// address, or else the host's ordinal plus one, or else 1 as in the official image.
+pub(super) fn id_of_host(lines: &List, host_name: &str) -> i64 {
     let label = |host: &str| host.split(['.', ':']).next().unwrap_or_default().to_lowercase();
-    let own = label(host_name);
-    let hosts: BTreeMap<i64, String> = list
+    let servers: BTreeMap<i64, &str> = lines
         .iter()
-        .filter_map(|(key, line)| Some((key.strip_prefix("server.")?.parse().ok()?, label(line))))
+        .filter_map(|(key, line)| Some((key.strip_prefix("server.")?.parse().ok()?, line.as_str())))
         .collect();
-    let named: Vec<i64> = hosts.iter().filter(|it| *it.1 == own).map(|(id, _)| *id).collect();
-    let ordinal = own.rsplit_once('-').and_then(|(_, ordinal)| ordinal.parse::<u8>().ok());
-    match named[..] {
-        [id] => id,
-        _ => ordinal.map_or(1, |ordinal| i64::from(ordinal) + 1),
+    let ids_where = |fits: &dyn Fn(&str) -> bool| -> Vec<i64> {
+        servers.iter().filter(|(_, line)| fits(line)).map(|(id, _)| *id).collect()
+    };
+    let own = label(host_name);
+    if let [id] = ids_where(&|line| label(line) == own)[..] {
+        return id;
     }
+    if let [id] = ids_where(&|line| line.starts_with("0.0.0.0:") || line.starts_with("[::]:"))[..] {
+        return id;
+    }
+    let Some((stem, ordinal)) = split_ordinal(&own) else { return 1 };
+    let id = i64::from(ordinal) + 1;
+    // An unlisted `zk-3` beside a listed `zk-0` must not become a second server 1.
+    let is_sibling = |line: &str| split_ordinal(&label(line)).is_some_and(|(it, _)| it == stem);
+    if servers.is_empty() || servers.contains_key(&id) || !ids_where(&is_sibling).is_empty() {
+        id
+    } else {
+        1
+    }
+}
+
+/// The name of a stateful set and the number of its pod, as in `zk-2`.
+fn split_ordinal(host: &str) -> Option<(&str, u8)> {
+    let (stem, ordinal) = host.rsplit_once('-')?;
+    Some((stem, ordinal.parse().ok()?))
 }
 
 /// Adds the list, and a client port if nothing names one.
@@ -94,7 +114,8 @@ pub(super) fn add_to(
     let own_key = format!("server.{id}");
     list.iter().for_each(|(key, line)| entries.set_default(key, line));
     let has_list = entries.list.iter().any(|(key, _)| key.starts_with("server."));
-    if !has_list && entries.get("standaloneEnabled") == Some("false") {
+    let is_distributed = entries.get("standaloneEnabled").and_then(strict_bool) == Some(false);
+    if !has_list && is_distributed {
         entries.set(&own_key, "localhost:2888:3888");
     }
     let own_line = entries.get(&own_key).unwrap_or_default().to_owned();
@@ -108,9 +129,30 @@ pub(super) fn add_to(
     }
     // Only the official image keeps its default port open beside the secure one.
     let is_bitnami_tls = variables.flag("ZOO_TLS_CLIENT_ENABLE").is_ok_and(|it| it == Some(true));
+    let has_tls_dir = entries.get("oxkeeper.tls.dir").is_some();
     let is_tls_only = entries.get("secureClientPort").is_some()
-        && (has_list || is_bitnami_tls || image == Image::Confluent);
+        && (has_list || is_bitnami_tls || has_tls_dir || image == Image::Confluent);
     if !own_line.contains(';') && !is_tls_only {
         entries.set_default("clientPort", CLIENT_PORT);
     }
+}
+
+/// The official image reads no variable for the client port, so one may be left over from 3.4 or
+/// from another image. The port in the server's own line wins over it, with a warning.
+pub(super) fn prefer_listed_port(
+    entries: &mut Entries,
+    variables: &Variables,
+    id: i64,
+) -> Option<String> {
+    let given = entries.get("clientPort")?;
+    let names = ["ZOO_PORT_NUMBER", "ZOO_PORT", "ZOOKEEPER_CLIENT_PORT"];
+    let name = names.into_iter().find(|name| variables.peek(name) == Some(given))?;
+    let address = entries.get(&format!("server.{id}"))?.split(';').nth(1)?;
+    let listed = address.rsplit(':').next()?.to_owned();
+    // Bitnami's variable asks for a plain port beside a line that has only a TLS port.
+    if listed == given || listed.is_empty() && name != "ZOO_PORT" {
+        return None;
+    }
+    entries.set_or_remove("clientPort", (!listed.is_empty()).then_some(&listed));
+    Some(format!("{name} has no effect, because the line server.{id} names the client port"))
 }

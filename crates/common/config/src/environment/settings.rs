@@ -209,7 +209,9 @@ pub(super) fn pairs(variables: &Variables, name: &str) -> Result<Vec<(String, St
         // Quotes around a whole entry, which may have blanks.
         let is_whole = word.starts_with(['"', '\'']) || !word.contains('=');
         let word = if is_whole { word.trim_matches(['"', '\'']) } else { word };
-        match (word.split_once('='), pairs.last_mut()) {
+        // Java also takes a colon after a key.
+        let with_colon = || word.split_once(':').filter(|(key, _)| keys::by_key(key).is_some());
+        match (word.split_once('=').or_else(with_colon), pairs.last_mut()) {
             (Some((key, value)), _) if !key.is_empty() => {
                 pairs.push((key.to_owned(), unquote(value).to_owned()));
             }

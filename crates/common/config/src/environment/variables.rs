@@ -2,8 +2,9 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::Path;
+
+use bounded::Limit;
 
 use super::{invalid, shown};
 use crate::{Error, secrets, text};
@@ -131,11 +132,11 @@ impl Variables {
         let Some(path) = self.values.get(&file_name) else {
             return Ok(self.values.get(name).cloned());
         };
-        let bytes = fs::read(path).map_err(|error| {
+        let bytes = bounded::read(path, Limit::Config).map_err(|error| {
             // The password itself may have been put there.
             let is_path = !secrets::is_secret(name) || Path::new(path).is_absolute();
             let path = if is_path { shown(path) } else { "the file that it names".to_owned() };
-            invalid(&file_name, format!("cannot read {path}: {error}. Mount that file"))
+            invalid(&file_name, format!("cannot read {path}: {error}. Mount the right file"))
         })?;
         Ok(Some(text::decode(&bytes).trim_end_matches(['\r', '\n']).to_owned()))
     }

@@ -1,8 +1,7 @@
 //! Settings of client connections, limits, throttling, four-letter words and admin.
 
 use super::Style::{
-    Bool, BoolTrue, Class, ExactWord, Host, Int, List, Long, OneOf, Size, StrictDouble, StrictInt,
-    Text,
+    Bool, BoolTrue, Class, Host, Int, List, Long, OneOf, Size, StrictDouble, StrictInt, Text, Word,
 };
 use super::{KeySpec, STANDALONE, Status, bare, prop};
 
@@ -431,7 +430,7 @@ pub(super) static KEYS: &[KeySpec] = &[
     prop!(
         "admin.enableServer",
         ("true", "-"),
-        ExactWord("false"),
+        Word("false"),
         STANDALONE,
         "The HTTP admin server runs unless this is false"
     ),

@@ -1,8 +1,8 @@
 //! Settings of ensemble members.
 
 use super::Style::{
-    Bool, BoolTrue, DecimalOrDefault, Double, ExactWord, Hex, Int, List, Long, Member, OneOf, Path,
-    StrictBool, StrictInt, StrictLong, Text,
+    Bool, BoolTrue, DecimalOrDefault, Double, Hex, Int, List, Long, Member, OneOf, Path,
+    StrictBool, StrictInt, StrictLong, Text, Word,
 };
 use super::{JVM_ONLY, KeySpec, MEMBER, STANDALONE, bare, file, prop};
 
@@ -219,21 +219,21 @@ pub(super) static KEYS: &[KeySpec] = &[
     prop!(
         "leaderServes",
         ("yes", "-"),
-        ExactWord("no"),
+        Word("no"),
         MEMBER,
         "With no, a leader accepts no clients"
     ),
     bare(
         "leader.nodelay",
         ("true", "-"),
-        ExactWord("true"),
+        Word("true"),
         JVM_ONLY,
         "TCP_NODELAY towards learners; any value but true turns it off",
     ),
     bare(
         "follower.nodelay",
         ("true", "-"),
-        ExactWord("true"),
+        Word("true"),
         JVM_ONLY,
         "TCP_NODELAY towards the leader; any value but true turns it off",
     ),

@@ -58,7 +58,10 @@ pub enum Style {
     Bool,
     /// As `Bool`, but true when it is not set.
     BoolTrue,
-    /// Only this exact word moves it away from the default.
+    /// This word, in any case, moves it away from the default.
+    Word(&'static str),
+    /// As `Word`, but only in lower case. The word gives up a protection, which Java keeps for any
+    /// other spelling.
     ExactWord(&'static str),
     /// One of these words, in any case; which ones refuse is up to the key.
     OneOf(&'static [&'static str]),

@@ -1,6 +1,6 @@
 //! Settings of authentication and super users.
 
-use super::Style::{Bool, BoolTrue, Class, ExactWord, List, Long, Path, Text};
+use super::Style::{Bool, BoolTrue, Class, ExactWord, List, Long, Path, Text, Word};
 use super::{JVM_ONLY, KeySpec, STANDALONE, Status, bare, prop};
 
 pub(super) static KEYS: &[KeySpec] = &[
@@ -131,7 +131,7 @@ pub(super) static KEYS: &[KeySpec] = &[
     prop!(
         "requireKerberosConfig",
         ("", "-"),
-        ExactWord("true"),
+        Word("true"),
         STANDALONE,
         "Refuse to start without a default realm"
     ),

@@ -89,6 +89,62 @@ pub(super) static KEYS: &[KeySpec] = &[
         "Format of the trust store"
     ),
     prop!(
+        "ssl.client.keyStore.location",
+        ("ssl.keyStore", "path"),
+        Path,
+        STANDALONE,
+        "Key and certificate for connecting to a client port (3.10)"
+    ),
+    prop!(
+        "ssl.client.keyStore.password",
+        ("", "-"),
+        Text,
+        STANDALONE,
+        "Password of that key store"
+    ),
+    prop!(
+        "ssl.client.keyStore.passwordPath",
+        ("", "path"),
+        Path,
+        STANDALONE,
+        "File with that password; overrides the password setting"
+    ),
+    prop!(
+        "ssl.client.keyStore.type",
+        ("by extension", "-"),
+        OneOf(STORES),
+        STANDALONE,
+        "Format of that key store"
+    ),
+    prop!(
+        "ssl.server.trustStore.location",
+        ("ssl.trustStore", "path"),
+        Path,
+        STANDALONE,
+        "Certificates to trust when a client connects (3.10)"
+    ),
+    prop!(
+        "ssl.server.trustStore.password",
+        ("", "-"),
+        Text,
+        STANDALONE,
+        "Password of that trust store"
+    ),
+    prop!(
+        "ssl.server.trustStore.passwordPath",
+        ("", "path"),
+        Path,
+        STANDALONE,
+        "File with that password; overrides the password setting"
+    ),
+    prop!(
+        "ssl.server.trustStore.type",
+        ("by extension", "-"),
+        OneOf(STORES),
+        STANDALONE,
+        "Format of that trust store"
+    ),
+    prop!(
         "ssl.context.supplier.class",
         ("", "class"),
         Class,
@@ -234,6 +290,62 @@ pub(super) static KEYS: &[KeySpec] = &[
         OneOf(STORES),
         STANDALONE,
         "Format of the quorum trust store"
+    ),
+    prop!(
+        "ssl.quorum.client.keyStore.location",
+        ("ssl.quorum.keyStore", "path"),
+        Path,
+        MEMBER,
+        "Key and certificate for connecting to other servers (3.10)"
+    ),
+    prop!(
+        "ssl.quorum.client.keyStore.password",
+        ("", "-"),
+        Text,
+        MEMBER,
+        "Password of that key store"
+    ),
+    prop!(
+        "ssl.quorum.client.keyStore.passwordPath",
+        ("", "path"),
+        Path,
+        MEMBER,
+        "File with that password; overrides the password setting"
+    ),
+    prop!(
+        "ssl.quorum.client.keyStore.type",
+        ("by extension", "-"),
+        OneOf(STORES),
+        MEMBER,
+        "Format of that key store"
+    ),
+    prop!(
+        "ssl.quorum.server.trustStore.location",
+        ("ssl.quorum.trustStore", "path"),
+        Path,
+        MEMBER,
+        "Certificates to trust when another server connects (3.10)"
+    ),
+    prop!(
+        "ssl.quorum.server.trustStore.password",
+        ("", "-"),
+        Text,
+        MEMBER,
+        "Password of that trust store"
+    ),
+    prop!(
+        "ssl.quorum.server.trustStore.passwordPath",
+        ("", "path"),
+        Path,
+        MEMBER,
+        "File with that password; overrides the password setting"
+    ),
+    prop!(
+        "ssl.quorum.server.trustStore.type",
+        ("by extension", "-"),
+        OneOf(STORES),
+        MEMBER,
+        "Format of that trust store"
     ),
     prop!(
         "ssl.quorum.context.supplier.class",

@@ -3,6 +3,7 @@
 //! Each stops the start, unless the server is as strict anyway as the line asks for. A value that
 //! cannot be read asks for the strictest, and so does an empty one for a switch that restricts access.
 
+pub mod foreign;
 mod spelling;
 pub mod table;
 mod words;
@@ -14,7 +15,7 @@ use self::table::{Kind, meant_level};
 use self::written::Line;
 pub use self::written::Written;
 use crate::environment::variables::parse_flag;
-use crate::keys::{self, KeySpec, Status, Style};
+use crate::keys::{self, KeySpec, Style};
 use crate::{Error, Origin, secrets, sections, suggest, values};
 
 /// Adds all mistakes to the result of loading, so that one attempt shows them.
@@ -71,18 +72,17 @@ impl KeySpec {
 }
 
 fn bad_value(line: &Line, spec: &KeySpec) -> Option<Error> {
-    let allowed = match (Kind::of(spec.name())?, spec.style) {
+    let allowed = match Kind::of(spec.name())? {
         _ if is_parsed_strictly(spec) || is_left_unset(line, spec) => return None,
-        (Kind::Levels(levels), style) => {
+        Kind::Levels(levels) => {
             let asked = asked_level(levels, &line.value);
             if Kind::Levels(levels).is_kept(asked, read_as(spec, &line.value)) {
                 return None;
             }
-            let case = if matches!(style, Style::ExactWord(_)) { ", in lower case" } else { "" };
-            format!("{}{case}", levels.join(" or "))
+            levels.join(" or ")
         }
         _ if has_flag_inside(&line.value) => "separated from the next flag".to_owned(),
-        _ if spec.name() == "authProvider.*" => mistyped_provider(&line.value)?,
+        _ if spec.name() == "authProvider.*" => return unknown_provider(line),
         _ => return None,
     };
     Some(must_be(line, &allowed))
@@ -131,6 +131,7 @@ fn read_as<'a>(spec: &KeySpec, text: &'a str) -> &'a str {
         || matches!(spec.name(), "oxkeeper.console" | "oxkeeper.admin.superUserOnly");
     match spec.style {
         _ if fails_closed => exact_level(levels, text).unwrap_or(levels[0]),
+        Style::Word(word) if !text.eq_ignore_ascii_case(word) => spec.default,
         Style::ExactWord(word) if text != word => spec.default,
         Style::Bool | Style::BoolTrue if !values::lenient_bool(text) => "false",
         Style::OneOf(_) if text.is_empty() => spec.default,
@@ -138,19 +139,33 @@ fn read_as<'a>(spec: &KeySpec, text: &'a str) -> &'a str {
     }
 }
 
-/// The built-in class that `value` nearly is. Any other class is a site's plug-in.
-fn mistyped_provider(value: &str) -> Option<String> {
+/// Refuses a class that is not built in.
+fn unknown_provider(line: &Line) -> Option<Error> {
+    if line.value.is_empty() || sections::PROVIDERS.iter().any(|(class, _)| *class == line.value) {
+        return None;
+    }
+    Some(match mistyped_provider(&line.value) {
+        Some(meant) => must_be(line, meant),
+        None => Error::PlugIn {
+            origin: line.origin.clone(),
+            key: line.name.clone(),
+            class: line.value.clone(),
+        },
+    })
+}
+
+/// The built-in class that `value` nearly is.
+fn mistyped_provider(value: &str) -> Option<&'static str> {
     let classes = sections::PROVIDERS.map(|(class, _)| class);
     let bare = value.split_whitespace().next()?.trim_matches(['"', '\'']);
     let (package, name) = bare.rsplit_once('.').unwrap_or(("", bare));
     let is_foreign = !package.is_empty() && !package.starts_with("org.apache.zookeeper");
     let ending = format!(".{}", name.to_lowercase());
-    let meant = classes.into_iter().find(|class| {
+    classes.into_iter().find(|class| {
         suggest::is_slip(bare, class)
             || bare.starts_with(class)
             || !is_foreign && class.to_lowercase().ends_with(&ending)
-    })?;
-    (!classes.contains(&value)).then(|| meant.to_owned())
+    })
 }
 
 /// A setting that has become part of other text, as after `export`, a missing line break or blank,
@@ -197,6 +212,12 @@ fn setting_inside(text: &str, origin: &Origin, written: &Written) -> Option<Erro
 }
 
 fn unread_name(line: &Line, written: &Written) -> Option<Error> {
+    // The folder's authorities would silently take the place of a trust store that was meant.
+    let hides_trust_store =
+        written.has_tls_dir() && line.name.to_lowercase().ends_with("truststore.location");
+    if foreign::is_key(&line.name) && !hides_trust_store {
+        return None;
+    }
     let meant = right_name(line, written)?;
     Some(Error::Name { origin: line.origin.clone(), key: line.name.clone(), meant })
 }
@@ -214,12 +235,12 @@ fn right_name(line: &Line, written: &Written) -> Option<String> {
         spelling::of_flag(&line.name, &line.value)
     }?;
     // Without the folder, no mode protects anything.
-    let folder = keys::by_key("oxkeeper.tls.dir")?;
-    if meant.name() == "oxkeeper.tls.mode" && written.values_of(folder) == [folder.default] {
-        meant = folder;
+    if meant.name() == "oxkeeper.tls.mode" && !written.has_tls_dir() {
+        meant = keys::by_key("oxkeeper.tls.dir")?;
     }
-    // Widely copied flags name settings of the quorum ports, which a single server does not open.
-    if meant.status == Status::Member && !line.is_in_file() && !written.has_server_list() {
+    // Widely copied flags and lines are for ports that this server does not open.
+    let is_copied = !line.is_in_file() || line.name.strip_prefix("zookeeper.") == meant.key;
+    if is_copied && !written.opens_port_of(meant) {
         return None;
     }
     let kind = Kind::of(meant.name())?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::spelling::last_name;
-use crate::keys::{self, KeySpec};
+use crate::keys::{self, KeySpec, Status};
 use crate::{AuthProvider, Config, Origin, Properties, SystemProperties, sections, values};
 
 /// A line of the file, or a flag.
@@ -25,6 +25,10 @@ pub struct Written {
     other_words: Vec<(String, Origin)>,
     /// The defaults that follow from other settings, by their keys.
     implied: Vec<(&'static str, String)>,
+    /// Whether the server opens the quorum ports, or may do so.
+    is_member: bool,
+    /// Whether the server accepts TLS from clients, or may do so.
+    has_tls_clients: bool,
 }
 
 impl Line {
@@ -62,7 +66,13 @@ impl Written {
         let other_words = options
             .map(|(option, origin)| (without_name(option).to_owned(), origin.clone()))
             .collect();
-        Written { lines, other_words, implied: loaded.map(implied).unwrap_or_default() }
+        Written {
+            is_member: loaded.map_or_else(|| has_server_list(&lines), Config::is_distributed),
+            has_tls_clients: loaded.is_none_or(|it| it.has_client_tls() || it.admin.has_https()),
+            implied: loaded.map(implied).unwrap_or_default(),
+            lines,
+            other_words,
+        }
     }
 
     pub fn other_words(&self) -> &[(String, Origin)] {
@@ -82,10 +92,24 @@ impl Written {
         if values.is_empty() { vec![spec.default] } else { values }
     }
 
-    pub fn has_server_list(&self) -> bool {
-        let mut names = self.lines.iter().filter_map(|line| line.spec?.key);
-        names.any(|name| matches!(name, "server.N" | "dynamicConfigFile"))
+    pub fn has_tls_dir(&self) -> bool {
+        self.lines.iter().any(|line| line.spec.is_some_and(|it| it.name() == "oxkeeper.tls.dir"))
     }
+
+    /// False for a setting of the quorum ports or of TLS clients, if the server has none.
+    pub fn opens_port_of(&self, spec: &KeySpec) -> bool {
+        if spec.status == Status::Member {
+            return self.is_member;
+        }
+        let is_for_tls_clients =
+            spec.name().starts_with("ssl.") && !spec.name().starts_with("ssl.quorum.");
+        !is_for_tls_clients || self.has_tls_clients
+    }
+}
+
+fn has_server_list(lines: &[Line]) -> bool {
+    let mut names = lines.iter().filter_map(|line| line.spec?.key);
+    names.any(|name| matches!(name, "server.N" | "dynamicConfigFile"))
 }
 
 fn without_name(option: &str) -> &str {

@@ -263,7 +263,7 @@ fn a_restriction_is_added_to_a_mounted_file_or_stops_the_start() {
     let mount =
         |line: &str| root.write("conf/zoo.cfg", &format!("dataDir=%/data\nclientPort=9\n{line}"));
     for (variable, key, strict, open) in [
-        (("ZOO_ENABLE_ADMIN_SERVER", "no"), "admin.enableServer", "false", "False"),
+        (("ZOO_ENABLE_ADMIN_SERVER", "no"), "admin.enableServer", "false", "True"),
         (("ZOOKEEPER_ADMIN_ENABLE_SERVER", "No"), "admin.enableServer", "false", "true"),
         (("ZOO_ADMIN_SERVER_ADDRESS", "::1"), "admin.serverAddress", "::1", "0.0.0.0"),
         (
@@ -441,4 +441,39 @@ fn each_image_reaches_the_disk_limit() {
         let (config, _) = start(&Server::new(), variables).unwrap();
         assert_eq!(config.purge.disk_limit, Some(config::Size::Percent(80)), "{variables:?}");
     }
+}
+
+#[test]
+fn the_port_of_the_own_line_wins_over_a_leftover_variable() {
+    for name in ["ZOO_PORT", "ZOO_PORT_NUMBER", "ZOOKEEPER_CLIENT_PORT"] {
+        let variables = [("ZOO_MY_ID", "1"), ("ZOO_SERVERS", LIST), (name, "2199")];
+        let (config, warnings) = start(&Server::new(), &variables).unwrap();
+        assert_eq!(port(&config), 2181);
+        assert!(warnings[0].starts_with(&format!("{name} has no effect")), "{warnings:?}");
+    }
+    let only_tls = [("ZOO_SERVERS", "server.1=a:2888:3888;;2281"), ("ZOO_PORT", "2181")];
+    assert_eq!(start(&Server::new(), &only_tls).unwrap().0.listeners.plain, None);
+}
+
+#[test]
+fn the_ordinal_of_a_host_is_its_id_only_in_a_list_that_it_may_belong_to() {
+    let id_with = |name, lines| start(&Server::new(), &[(name, lines)]).map(|(it, _)| ids(&it).0);
+    for name in ["ZOO_SERVERS", "ZOO_CFG_EXTRA"] {
+        assert_eq!(id_with(name, "server.1=a:1:2;2181 server.3=b:1:2;2181"), Ok(1));
+        assert_eq!(id_with(name, "server.1=a:1:2;2181 server.2=b:1:2;2181"), Ok(2));
+        assert_eq!(id_with(name, "server.1=0.0.0.0:1:2;2181 server.2=b:1:2;2181"), Ok(1));
+        assert_eq!(id_with(name, "server.1=zk-0:1:2;2181 server.3=zk-2:1:2;2181"), Ok(2));
+    }
+}
+
+#[test]
+fn variables_that_the_official_image_starts_with_are_accepted() {
+    let variables = [
+        ("ZOO_CFG_EXTRA", "maxClientCnxns:7 standaloneEnabled=False admin.enableServer=FALSE"),
+        ("ZOOKEEPER_SSL_CLIENT_ENABLE", "true"),
+        ("ZOOKEEPER_SASL_CLIENTCONFIG", "Client"),
+    ];
+    let (config, _) = start(&Server::new(), &variables).unwrap();
+    assert_eq!(config.listeners.max_client_cnxns, Some(7));
+    assert!(!config.admin.enabled && config.ensemble.own_member().is_some());
 }

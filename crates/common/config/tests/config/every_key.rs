@@ -67,7 +67,7 @@ fn good_value(spec: &KeySpec) -> String {
         (_, Style::Int | Style::Long) => "0x7d0",
         (_, Style::StrictDouble | Style::Double) => "0.25",
         (_, Style::StrictBool | Style::Bool | Style::BoolTrue) => "TRUE",
-        (_, Style::ExactWord(word)) => word,
+        (_, Style::Word(word) | Style::ExactWord(word)) => word,
         (_, Style::OneOf(words)) => words[0],
         (_, Style::Path) => "/some/where",
         (_, Style::Interval) => "90m",

@@ -13,7 +13,6 @@ fn a_bad_value_is_refused_as_a_line_and_as_a_flag() {
         "admin.enableServer=no",
         "authProvider.1=SASLAuthenticationProvider",
         "enforce.auth.enabled=\"true\"",
-        "admin.enableServer=False",
         "admin.forceHttps=1",
         "audit.enable=on",
         "ssl.crl=ture",
@@ -93,7 +92,8 @@ fn a_name_without_effect_is_refused_with_the_right_one() {
         ("-Dzookeeper.clientPortAddress=10.0.0.1", "clientPortAddress in the configuration"),
     ] {
         let result = if line.starts_with("-D") {
-            Server::new().load_raw("dataDir=%\nserver.1=zk1:2888:3888", &[line])
+            Server::new()
+                .load_raw("dataDir=%\nserver.1=zk1:2888:3888\nserver.2=zk2:2888:3888", &[line])
         } else {
             Server::new().load(line)
         };
@@ -165,7 +165,7 @@ fn what_guides_recommend_and_costs_no_protection_starts() {
         "dataDir=%",
         &format!("authProvider.sasl={SASL}"),
         &format!("zookeeper.authProvider.1={SASL}"),
-        "authProvider.2=com.example.SASLAuthenticationProvider",
+        "authProvider.2=",
         "requireClientAuthScheme=sasl",
         "jaasLoginRenew=3600000",
         "zookeeper.sasl.client=true",
@@ -256,4 +256,92 @@ fn the_spelling_of_apaches_guide_starts_only_if_its_scheme_is_enforced_anyway() 
     Server::new().load(&format!("{lines}sessionRequireClientSASLAuth=true")).unwrap();
     let enforced = "enforce.auth.enabled=true\nenforce.auth.schemes=sasl\nrequireSasl=true";
     Server::new().load(&format!("{lines}{enforced}")).unwrap();
+}
+
+#[test]
+fn a_login_class_of_the_site_is_refused() {
+    for line in
+        ["authProvider.1=com.example.Ldap", "authProvider.sasl=a.SASLAuthenticationProvider"]
+    {
+        let server = Server::new();
+        for result in [server.load(line), server.load_with(&[&format!("-Dzookeeper.{line}")])] {
+            let error = result.expect_err(line).to_string();
+            assert!(error.contains(&format!("{line}: Oxkeeper cannot load")), "{error}");
+        }
+    }
+}
+
+#[test]
+fn keys_of_kafka_and_of_the_client_start_beside_any_security_setting() {
+    let own = "secureClientPort=2281\nssl.keyStore.location=/k.pem\nssl.clientAuth=none";
+    let kafka = "ssl.client.enable=true ssl.client.auth=required ssl.keystore.location=/kafka.jks \
+        ssl.keystore.password=a ssl.keystore.type=JKS ssl.key.password=a ssl.crl.enable=true \
+        ssl.truststore.location=/t.jks ssl.truststore.password=a ssl.truststore.type=JKS \
+        ssl.ocsp.enable=true ssl.protocol=TLSv1.2 ssl.enabled.protocols=TLSv1.2 set.acl=true \
+        ssl.cipher.suites=TLS_AES_256_GCM_SHA384 ssl.endpoint.identification.algorithm=HTTPS \
+        connect=zk:2181 connection.timeout.ms=1 session.timeout.ms=1 max.in.flight.requests=1 \
+        ssl.provider=SunJSSE ssl.keymanager.algorithm=PKIX ssl.trustmanager.algorithm=PKIX \
+        ssl.principal.mapping.rules=DEFAULT ssl.secure.random.implementation=SHA1PRNG \
+        sasl.enabled.mechanisms=PLAIN sasl.mechanism=PLAIN sasl.mechanism.inter.broker.protocol=PLAIN \
+        sasl.kerberos.service.name=kafka sasl.kerberos.principal.to.local.rules=DEFAULT \
+        security.protocol=SSL security.inter.broker.protocol=SSL listeners=SSL://:9093 \
+        authorizer.class.name=a.B allow.everyone.if.no.acl.found=false super.users=User:a \
+        metadata.migration.enable=true sasl.login.class=a.B host.name=a port=9092";
+    let client = "client.secure=true sasl.client=false sasl.clientconfig=Own sasl.client.username=zk \
+        clientCnxnSocket=a.B ssl.hostnameVerification=true sasl.client.canonicalize.hostname=false \
+        ssl.keyStore.location=/client.jks ssl.trustStore.location=/t.jks request.timeout=1 \
+        ssl.client.keyStore.location=/client.jks disableAutoWatchReset=true";
+    let mut refused = Vec::new();
+    for line in kafka.split(' ').chain(client.split(' ')) {
+        let server = Server::new();
+        let flag = format!("-Dzookeeper.{line}");
+        for result in [
+            server.load(&format!("{line}\n{own}")),
+            server.load(&format!("zookeeper.{line}\n{own}")),
+            server.load_raw(&format!("dataDir=%\n{own}"), &[&flag]),
+        ] {
+            refused.extend(result.err().map(|error| error.to_string()));
+        }
+    }
+    assert!(refused.is_empty(), "{refused:#?}");
+}
+
+#[test]
+fn an_ignored_trust_store_is_not_replaced_by_the_folder() {
+    for name in ["ssl.truststore.location", "zookeeper.ssl.trustStore.location"] {
+        let result = Server::new().load(&format!("oxkeeper.tls.dir=/tls\n{name}=/own.pem"));
+        let error = result.expect_err(name).to_string();
+        assert!(error.contains("Did you mean ssl.trustStore.location"), "{error}");
+    }
+}
+
+#[test]
+fn a_misplaced_setting_is_refused_only_if_its_port_is_opened() {
+    let server = Server::new();
+    server.write("myid", "1");
+    let single = "dataDir=%\ninitLimit=5\nsyncLimit=5\nserver.1=a:2888:3888";
+    for (line, opens_port) in [
+        ("sslQuorum=true", "server.2=b:2888:3888"),
+        ("sslQuorum=true", "standaloneEnabled=false"),
+        ("quorum.auth.enableSasl=true", "server.2=b:2888:3888"),
+        ("ssl.cipherSuites=TLS_AES_256_GCM_SHA384", "secureClientPort=2281"),
+    ] {
+        let flag = format!("-Dzookeeper.{line}");
+        loaded(server.load_raw(single, &[&flag]));
+        server.load_raw(&format!("{single}\n{opens_port}"), &[&flag]).expect_err(line);
+    }
+    loaded(server.load_raw(&format!("{single}\nzookeeper.sslQuorum=true"), &[]));
+}
+
+#[test]
+fn letter_case_changes_no_value_and_gives_up_no_protection_of_java() {
+    let lines = "admin.enableServer=False\nleaderServes=NO\nrequireKerberosConfig=True\n\
+                 enforce.auth.enabled=TRUE\nenforce.auth.schemes=Digest\nsecureClientPort=2281\n\
+                 ssl.authProvider=X509\nskipACL=Yes\nforceSync=No\n\
+                 kerberos.removeRealmFromPrincipal=True";
+    let config = loaded(Server::new().load(lines));
+    assert!(!config.admin.enabled && !config.ensemble.leader_serves);
+    assert!(config.auth.sasl.require_kerberos_config);
+    assert_eq!(config.auth.enforced_schemes.unwrap(), ["digest"]);
+    assert!(!config.tree.skip_acl && config.storage.force_sync && !config.auth.sasl.remove_realm);
 }

@@ -8,6 +8,7 @@ mod extensions;
 mod mistyped;
 mod never_panics;
 mod notes;
+mod oversized;
 mod preflight;
 mod refused;
 mod secrets;

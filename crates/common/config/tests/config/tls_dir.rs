@@ -36,7 +36,8 @@ fn the_mode_gives_the_defaults_and_each_java_setting_overrides_its_own() {
         ("metricsProvider.httpPort=7070", "tls tls tls tls tls"),
         ("oxkeeper.tls.mode=Prefer", "both both both both tls"),
         ("oxkeeper.tls.mode=allow", "both both both both plain"),
-        ("secureClientPort=2281", "plain tls tls tls tls"),
+        ("secureClientPort=2281 client.portUnification=true", "both tls tls tls tls"),
+        ("secureClientPort=2281 oxkeeper.tls.mode=prefer", "plain both both both tls"),
         ("client.portUnification=true", "both tls tls tls tls"),
         ("sslQuorum=false", "tls plain tls tls plain"),
         ("portUnification=true", "tls both tls tls tls"),
@@ -67,4 +68,22 @@ fn a_mistake_does_not_start_a_server_without_tls() {
         let error = Server::new().load(lines).unwrap_err().to_string();
         assert!(error.contains("line 2") && error.contains(wanted), "{error}");
     }
+}
+
+#[test]
+fn a_second_port_does_not_leave_the_client_port_plain() {
+    let server = Server::new();
+    server.write("myid", "1");
+    let member = "oxkeeper.tls.dir=/tls\ninitLimit=5\nsyncLimit=5";
+    let list = "server.1=a:1:2;2181;2281\nserver.2=b:1:2";
+    for lines in ["clientPort=2181\nsecureClientPort=2281", list] {
+        let error = server.load(&format!("{member}\n{lines}")).unwrap_err().to_string();
+        assert!(error.contains("clientPort would accept plain text"), "{error}");
+    }
+    // A client has committed the second port, which must not keep the server from starting.
+    server.write("zoo.cfg.dynamic.100000001", list);
+    let config =
+        loaded(server.load(&format!("{member}\ndynamicConfigFile=%/zoo.cfg.dynamic.100000001")));
+    let listeners = config.listeners;
+    assert_eq!((listeners.plain, listeners.secure.map(|it| it.port)), (None, Some(2181)));
 }

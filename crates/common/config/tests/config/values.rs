@@ -221,7 +221,6 @@ fn schemes_super_users_and_what_is_enforced() {
     let config = loaded(Server::new().load(
         "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n\
          authProvider.ens=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider\n\
-         authProvider.own=com.example.Own\n\
          ensembleAuthName=a, b\n\
          superUser=admin\nsuperUser.2=root\nsuperUserX=nobody\n\
          DigestAuthenticationProvider.superDigest=super:xyz=\n\
@@ -235,12 +234,6 @@ fn schemes_super_users_and_what_is_enforced() {
     assert_eq!(auth.super_digest.as_deref(), Some("super:xyz="));
     assert_eq!(auth.digest_algorithm, DigestAlgorithm::Sha512_256);
     assert_eq!(auth.enforced_schemes, Some(vec!["sasl".to_owned(), "digest".to_owned()]));
-    assert!(
-        config
-            .notes
-            .iter()
-            .any(|note| note.to_string().contains("Problems loading com.example.Own"))
-    );
     assert!(!format!("{auth:?}").contains("xyz"), "debug output hides the digest");
 }
 

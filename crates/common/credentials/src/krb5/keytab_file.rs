@@ -3,6 +3,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
+use bounded::Limit;
 use kerberos::{Keytab, Principal};
 use thiserror::Error;
 use tracing::warn;
@@ -93,7 +94,7 @@ impl KeytabFile {
 fn read(path: &Path) -> Result<Loaded, String> {
     // The stamp is taken first, so that a concurrent write causes another reload.
     let stamp = stamp(path);
-    let bytes = fs::read(path).map_err(|error| error.to_string())?;
+    let bytes = bounded::read(path, Limit::Credentials).map_err(|error| error.to_string())?;
     let keytab = Keytab::parse(&bytes).map_err(|error| error.to_string())?;
     Ok(Loaded { stamp, keytab: Arc::new(keytab) })
 }

@@ -1,8 +1,9 @@
 use std::collections::{BTreeMap, HashMap};
+use std::io;
 use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::{fs, io};
 
+use bounded::Limit;
 use kerberos::{
     Cipher, Credential, KdcRequest, Principal, TicketOptions, as_request, parse_as_reply,
     parse_tgs_reply, tgs_request, tgt_from_cache,
@@ -190,7 +191,7 @@ impl Tickets {
         match &self.owner {
             Owner::Keytab(keytab, owner) => self.tgt_from_keytab(keytab, owner),
             Owner::Cache(path) => {
-                let bytes = fs::read(path)
+                let bytes = bounded::read(path, Limit::Credentials)
                     .map_err(|source| TicketError::Cache { path: path.clone(), source })?;
                 let ticket = tgt_from_cache(&bytes)?;
                 if ticket.is_valid_for(now(), 0) {

@@ -9,6 +9,7 @@ use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 
 pub(crate) use self::pem::is_truncated as is_truncated_pem;
@@ -133,9 +134,12 @@ impl StoreFile {
 
     /// They are read as one text, so either may have the key and the chain.
     fn identity_of_two_files(&self, key_path: &Path) -> Result<Identity, Error> {
-        let mut bytes = read_file(&self.path).map_err(|problem| self.error(problem))?;
+        let mut bytes =
+            read_file(&self.path, Limit::Credentials).map_err(|problem| self.error(problem))?;
         bytes.push(b'\n');
-        bytes.extend(read_file(key_path).map_err(|problem| self.key_error(problem))?);
+        bytes.extend(
+            read_file(key_path, Limit::Credentials).map_err(|problem| self.key_error(problem))?,
+        );
         let key = self.password.text().and_then(|password| pem::private_key(&bytes, &password));
         let key = key.map_err(|problem| self.key_error(problem))?;
         Ok(Identity { key, chain: pem::chain(&bytes).map_err(|problem| self.error(problem))? })
@@ -170,7 +174,10 @@ impl StoreFile {
 
     /// False also if the file cannot be read.
     pub fn is_pem(&self) -> bool {
-        matches!(read_file(&self.path).and_then(|bytes| self.kind(&bytes)), Ok(StoreKind::Pem))
+        matches!(
+            read_file(&self.path, Limit::Credentials).and_then(|bytes| self.kind(&bytes)),
+            Ok(StoreKind::Pem)
+        )
     }
 
     /// Every trusted certificate in the store.
@@ -218,7 +225,7 @@ impl StoreFile {
         &self,
         read: impl Fn(StoreKind, &[u8], &str) -> Result<T, Problem>,
     ) -> Result<T, Error> {
-        let result = read_file(&self.path).and_then(|bytes| {
+        let result = read_file(&self.path, Limit::Credentials).and_then(|bytes| {
             let (kind, password) = (self.kind(&bytes)?, self.password.text()?);
             // An editor on Windows adds a byte order mark and a carriage return to a password file.
             let tidied = password.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
@@ -237,8 +244,8 @@ impl StoreFile {
         if let Some(kind) = self.kind {
             return Ok(kind);
         }
-        // As in Java, only these extensions and only in lower case.
-        match self.path.extension().and_then(|ending| ending.to_str()) {
+        let ending = self.path.extension().unwrap_or_default().to_ascii_lowercase();
+        match ending.to_str() {
             Some("jks") => Ok(StoreKind::Jks),
             Some("pem") => Ok(StoreKind::Pem),
             Some("p12") => Ok(StoreKind::Pkcs12),
@@ -273,7 +280,8 @@ impl Password {
         match self {
             Password::Text(text) => Ok(text.clone()),
             Password::File(path) => {
-                let mut text = String::from_utf8_lossy(&read_file(path)?).into_owned();
+                let mut text =
+                    String::from_utf8_lossy(&read_file(path, Limit::Value)?).into_owned();
                 if text.ends_with('\n') {
                     text.pop();
                 }
@@ -294,7 +302,7 @@ pub(crate) fn is_pipe(_: &Path) -> bool {
     false
 }
 
-fn read_file(path: &Path) -> Result<Vec<u8>, Problem> {
-    fs::read(path)
+fn read_file(path: &Path, limit: Limit) -> Result<Vec<u8>, Problem> {
+    bounded::read(path, limit)
         .map_err(|source| Problem::Unreadable { file: path.display().to_string(), source })
 }

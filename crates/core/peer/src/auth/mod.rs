@@ -6,6 +6,7 @@ mod grant_cache;
 mod identities;
 mod index;
 mod ip;
+mod locale;
 mod permissions;
 mod sasl;
 mod table_tracker;
@@ -21,6 +22,7 @@ pub use access_control::{AccessControl, Refusal, Refusals, UnusableNode};
 pub use digest::{digest_id, stored_user_id};
 pub use grant_cache::GrantCache;
 pub use identities::identities;
+pub use locale::primary_ids;
 pub use permissions::{is_everybody, is_outdated_login};
 pub use sasl::{Sasl, is_valid as is_sasl_name};
 pub(crate) use table_tracker::TableTracker;
@@ -65,6 +67,8 @@ pub struct Digest {
     pub algorithm: proto::DigestAlgorithm,
     /// `DigestAuthenticationProvider.superDigest`.
     pub super_digest: Option<String>,
+    /// The encoding in which Java would decode a login, unless it is UTF-8.
+    pub locale: Option<tree::Charset>,
 }
 
 /// The ensemble scheme's settings.
@@ -163,7 +167,7 @@ impl Rules {
         match scheme {
             "auth" => {
                 let before = out.len();
-                for id in ids.iter().filter(|id| self.is_user(id.scheme())) {
+                for id in primary_ids(ids).filter(|id| self.is_user(id.scheme())) {
                     let id = self.id_to_store(id, ids);
                     let left = budget_bytes.checked_sub(id.scheme().len() + id.text().len());
                     *budget_bytes = left.ok_or(ErrorCode::MarshallingError)?;
@@ -224,11 +228,11 @@ impl Rules {
 impl Digest {
     fn ids(&self, auth: &[u8]) -> Vec<Id> {
         let digest = digest_id(self.algorithm, &String::from_utf8_lossy(auth));
-        let mut ids = Vec::new();
-        if self.super_digest.as_deref() == Some(&*digest) {
-            ids.push(Id::new("super", ""));
+        let mut ids = vec![Id::new("digest", &digest)];
+        ids.extend(self.locale_ids(auth));
+        if ids.iter().any(|id| self.super_digest.as_deref() == Some(id.text())) {
+            ids.insert(0, Id::new("super", ""));
         }
-        ids.push(Id::new("digest", &digest));
         ids
     }
 }

@@ -443,8 +443,9 @@ impl<'a> Read<'a> {
     }
 
     fn who_am_i(&self, out: &mut Vec<u8>) {
-        out.put_count(Some(self.client.ids.len()));
-        for id in self.client.ids {
+        let ids = Vec::from_iter(crate::auth::primary_ids(self.client.ids));
+        out.put_count(Some(ids.len()));
+        for id in ids {
             out.put_string(id.scheme.as_deref());
             out.put_string(Some(self.client.rules.user_name(id)));
         }

@@ -98,9 +98,10 @@ impl Users {
 }
 
 impl KerberosLogin {
-    /// Reads a JAAS section; `None` if it has no Kerberos module.
+    /// Reads a JAAS section; `None` if it has no Kerberos module. Also if it has an unknown module,
+    /// which must not be skipped: [`Users`] and [`Credentials`] refuse that by its name.
     pub fn of_section(config: &LoginConfig, section: &str) -> Option<Self> {
-        let modules = config.section(section)?;
+        let modules = modules(config, section).ok()?;
         let options = &modules.iter().find(|module| module.class == KERBEROS)?.options;
         let is_true =
             |name| options.get(name).is_some_and(|value| value.eq_ignore_ascii_case("true"));
@@ -150,7 +151,8 @@ impl fmt::Debug for Credentials {
 fn modules<'a>(config: &'a LoginConfig, section: &str) -> Result<&'a [LoginModule], LoginError> {
     let modules =
         config.section(section).ok_or_else(|| LoginError::NoSection(section.to_owned()))?;
-    match modules.iter().find(|module| !PASSWORD_MODULES.contains(&module.class.as_str())) {
+    let is_known = |class: &str| class == KERBEROS || PASSWORD_MODULES.contains(&class);
+    match modules.iter().find(|module| !is_known(&module.class)) {
         None => Ok(modules),
         Some(module) => Err(LoginError::UnknownModule {
             section: section.to_owned(),

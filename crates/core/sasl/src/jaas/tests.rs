@@ -88,6 +88,15 @@ fn kerberos_has_a_section_of_its_own_kind() {
     assert_eq!(KerberosLogin::of_section(&passwords.unwrap(), "A"), None);
 }
 
+#[test]
+fn an_unknown_module_beside_kerberos_is_not_skipped() {
+    let text = "A { com.sun.security.auth.module.Krb5LoginModule required; a.Ldap required; };";
+    let config = parse(text).unwrap();
+    assert_eq!(KerberosLogin::of_section(&config, "A"), None);
+    let error = Users::of_section(&config, "A").unwrap_err().to_string();
+    assert!(error.contains("a.Ldap"), "{error}");
+}
+
 proptest! {
     #[test]
     fn any_text_is_read_or_refused(text in r#"[\PC"\\{};=/*$\n a-c]{0,60}"#) {

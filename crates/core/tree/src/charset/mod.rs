@@ -1,4 +1,4 @@
-//! The encodings in which Java may have hashed a path. Before release 18 that is the locale's.
+//! The encodings in which Java may have hashed a path or a password. Before release 18 that is the locale's.
 
 mod variant;
 
@@ -80,6 +80,47 @@ impl Charset {
             bytes.extend(java.to_be_bytes().into_iter().skip_while(|byte| *byte == 0));
         }
         bytes
+    }
+
+    /// As `new String(bytes)`: what is no character becomes U+FFFD.
+    pub fn decode(self, mut bytes: &[u8]) -> String {
+        let mut text = String::new();
+        while !bytes.is_empty() {
+            let replaced = || (char::REPLACEMENT_CHARACTER, self.invalid_len(bytes));
+            let (c, len) = self.first_char(bytes).unwrap_or_else(replaced);
+            text.push(c);
+            bytes = &bytes[len..];
+        }
+        text
+    }
+
+    /// The character that `bytes` begin with, and its length.
+    fn first_char(self, bytes: &[u8]) -> Option<(char, usize)> {
+        if let Variant::UpTo(last) = self.variant {
+            let c = char::from(*bytes.first()?);
+            return (c <= last).then_some((c, 1));
+        }
+        (1..=4).find_map(|len| {
+            let code = bytes.get(..len)?;
+            let web = self.table.decode_without_bom_handling_and_without_replacement(code)?;
+            let c = web.chars().next()?;
+            // The web's tables have codes that Java's lack, and fill the gaps of Windows' with controls.
+            let is_gap = self.names[0].starts_with("windows") && ('\u{80}'..='\u{9f}').contains(&c);
+            (!is_gap && self.encode(&web) == code).then_some((c, len))
+        })
+    }
+
+    /// Java skips the second byte of an invalid pair too, unless a character can begin with it.
+    fn invalid_len(self, bytes: &[u8]) -> usize {
+        let can_begin = |byte| {
+            [0x40, 0xa1, 0xb0, 0xe0]
+                .into_iter()
+                .any(|next| self.first_char(&[byte, next]).is_some())
+        };
+        match *bytes {
+            [first, second, ..] if can_begin(first) && !can_begin(second) => 2,
+            _ => 1,
+        }
     }
 }
 

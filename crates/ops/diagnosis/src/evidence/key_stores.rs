@@ -31,15 +31,18 @@ pub(super) fn refusals(config: &Config) -> Vec<String> {
 fn open(settings: &Settings) -> Result<(), tls::Error> {
     // A missing store is refused before its password file is opened.
     let is_piped = |store: &StoreFile| store.has_pipe() && store.path.exists();
+    if settings.family == Family::Servers && !settings.has_pipe() {
+        return tls::ServerKeys::for_quorum(settings).map(drop);
+    }
     let mut settings = settings.clone();
-    if settings.trust_store.as_ref().is_some_and(is_piped) {
+    if settings.server_trust_store.as_ref().is_some_and(is_piped) {
         settings.client_auth = ClientAuth::None;
     }
     if !settings.key_store.as_ref().is_some_and(is_piped) {
         return tls::server_config(&settings).map(drop);
     }
     let prefix = settings.family.prefix();
-    match (settings.client_auth, &settings.trust_store) {
+    match (settings.client_auth, &settings.server_trust_store) {
         (ClientAuth::None, _) => Ok(()),
         (_, None) => Err(tls::Error::NoTrustStore(format!("{prefix}trustStore.location"))),
         (_, Some(store)) => store.validator(&settings).map(drop),
@@ -48,13 +51,20 @@ fn open(settings: &Settings) -> Result<(), tls::Error> {
 
 /// An unreadable key store has no dates: the server says why it cannot use that.
 pub(super) fn in_use(config: &Config) -> Vec<KeyStore> {
-    let of = |family| {
-        let store = read(family, config).ok()?.key_store.filter(|store| !store.has_pipe())?;
+    let stores_of = |family| {
+        let Ok(settings) = read(family, config) else { return Vec::new() };
+        let mut stores =
+            Vec::from_iter(settings.key_store.into_iter().chain(settings.client_key_store));
+        stores.dedup();
+        stores
+    };
+    let describe = |store: StoreFile| {
         let dates = CertificateDates::new(store.validity());
-        Some(KeyStore { is_pem: store.is_pem(), path: store.path, dates })
+        KeyStore { is_pem: store.is_pem(), path: store.path, dates }
     };
     let is_used = |family: &Family| is_required(*family, config) || serves_https(*family, config);
-    FAMILIES.into_iter().filter(is_used).filter_map(of).collect()
+    let stores = FAMILIES.into_iter().filter(is_used).flat_map(stores_of);
+    stores.filter(|store| !store.has_pipe()).map(describe).collect()
 }
 
 fn read(family: Family, config: &Config) -> Result<Settings, tls::Error> {

@@ -17,16 +17,21 @@ pub struct StaleList {
 
 /// An unreadable trust store stops the server, which says why.
 pub(super) fn stale(file: &ConfigFile) -> Vec<StaleList> {
-    let of = |family| {
-        let config = file.loaded.as_ref().ok()?;
-        let settings = Settings::read(family, |name| config.properties.value(name)).ok()?;
-        let store =
-            settings.trust_store.filter(|store| settings.revocation && !store.has_pipe())?;
-        let flaws = store.trusted().ok()?.stale_revocation_lists();
-        Some(flaws.into_iter().map(move |flaw| StaleList { store: store.path.clone(), flaw }))
-    };
-    let mut lists: Vec<_> =
-        [Family::Clients, Family::Servers].into_iter().filter_map(of).flatten().collect();
+    let Ok(config) = &file.loaded else { return Vec::new() };
+    let mut lists = Vec::new();
+    for family in [Family::Clients, Family::Servers] {
+        let Ok(settings) = Settings::read(family, |name| config.properties.value(name)) else {
+            continue;
+        };
+        let mut stores =
+            Vec::from_iter(settings.trust_store.iter().chain(&settings.server_trust_store));
+        stores.dedup();
+        for store in stores.into_iter().filter(|store| settings.revocation && !store.has_pipe()) {
+            let Ok(trusted) = store.trusted() else { continue };
+            let flaws = trusted.stale_revocation_lists().into_iter();
+            lists.extend(flaws.map(|flaw| StaleList { store: store.path.clone(), flaw }));
+        }
+    }
     lists.dedup();
     lists
 }

@@ -148,7 +148,7 @@ fn certificate_ids(server: &ServerHandle, caller: &Caller) -> Result<Vec<Id>, Ce
     let x509 = server.rules().x509.as_ref().ok_or(CertificateError::NoProvider)?;
     let (own, issuers) = caller.certificates.split_first().ok_or(CertificateError::Missing)?;
     let settings = client_settings(server).map_err(Arc::new)?;
-    let store = settings.trust_store.as_ref().ok_or(CertificateError::NoTrustStore)?;
+    let store = settings.server_trust_store.as_ref().ok_or(CertificateError::NoTrustStore)?;
     let validator = store.validator(&settings).map_err(Arc::new)?;
     let validated = validator.validate(own, issuers, Use::Client, UnixTime::now());
     validated.map_err(|refusal| CertificateError::Untrusted(refusal.to_string()))?;

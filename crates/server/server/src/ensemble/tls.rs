@@ -88,12 +88,16 @@ fn warn_of_own_certificate(
 fn own_host_check(config: &Config, settings: Settings, dns: Dns) -> Arc<OwnHostCheck> {
     let own = config.ensemble.own_member().map(|own| own.addresses.clone()).unwrap_or_default();
     Arc::new(move |keys, usage| {
-        let check = QuorumHostCheck::new(&settings, &keys.certificates);
+        let check = peer_check(&settings, keys);
+        let presented = match usage {
+            Use::Server => &keys.certificates,
+            Use::Client => &keys.client_certificates,
+        };
         let of_host = |host: &str| {
             // With 0.0.0.0, only the others' lists have this server's host.
             let address =
                 dns.addresses(host).into_iter().find(|address| !address.is_unspecified())?;
-            let results = keys.certificates.iter().map(|own| match usage {
+            let results = presented.iter().map(|own| match usage {
                 Use::Server => check.check_server(own, host, address, &dns),
                 Use::Client => check.check_caller(own, address, &dns),
             });
@@ -103,12 +107,17 @@ fn own_host_check(config: &Config, settings: Settings, dns: Dns) -> Arc<OwnHostC
     })
 }
 
+/// A shared certificate is the one for accepting, or the one for connecting.
+fn peer_check(settings: &Settings, keys: &ServerKeys) -> QuorumHostCheck {
+    QuorumHostCheck::new(settings, &[&keys.certificates[..], &keys.client_certificates].concat())
+}
+
 fn settings(config: &Config) -> Result<Settings, Error> {
     Settings::read(Family::Servers, |name| config.tls_setting(name))
 }
 
 fn quorum_keys(settings: &Settings, keys: &ServerKeys, dns: Dns) -> Result<QuorumKeys, Error> {
-    let of_peers = QuorumHostCheck::new(settings, &keys.certificates);
+    let of_peers = peer_check(settings, keys);
     let host_check = move |certificate: &CertificateDer<'_>, host: Option<&str>, address| {
         let checked = match host {
             Some(host) => of_peers.check_server(certificate, host, address, &dns),
