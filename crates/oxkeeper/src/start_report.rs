@@ -3,7 +3,7 @@
 //! The script names an empty file. The server writes [`STARTED`] into it once no remaining
 //! startup step can fail, and the cause when it exits with an error.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -11,6 +11,7 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 use std::{env, thread};
 
+use bounded::Limit;
 use clap::Args;
 
 use crate::system;
@@ -59,7 +60,9 @@ impl AwaitStart {
         let deadline = Instant::now() + START_TIMEOUT;
         loop {
             let is_running = system::is_running(self.pid);
-            let Ok(report) = fs::read_to_string(&self.report) else { return ExitCode::FAILURE };
+            let Ok(report) = bounded::read_to_string(&self.report, Limit::Config) else {
+                return ExitCode::FAILURE;
+            };
             let timed_out = Instant::now() > deadline;
             let problems = report.replace(STARTED, "");
             if !is_running || timed_out || (!report.is_empty() && problems.is_empty()) {

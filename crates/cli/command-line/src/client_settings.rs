@@ -6,6 +6,7 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use bounded::Limit;
 use client::{Credentials, Identity, KerberosLogin, Tickets};
 use config::{Krb5Conf, LoginFileError, Origin, SystemProperties, login_config};
 use ops::Failure;
@@ -110,7 +111,7 @@ fn settings(words: &[String], file: Option<&str>) -> Result<SystemProperties, Se
     }
     let Some(file) = file else { return Ok(settings) };
     let refused = |cause| SettingsError::File { file: file.to_owned(), cause };
-    let bytes = std::fs::read(file).map_err(|error| refused(error.into()))?;
+    let bytes = bounded::read(file, Limit::Config).map_err(|error| refused(error.into()))?;
     let read = config::parse_properties(&bytes).map_err(|error| refused(error.into()))?;
     for entry in read.iter() {
         let origin = Origin::File { path: file.into(), line: entry.line };

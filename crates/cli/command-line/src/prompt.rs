@@ -2,6 +2,7 @@
 
 use std::io::{self, IsTerminal, Write};
 
+use bounded::Limit;
 use ops::{Failure, escape_controls};
 
 /// Asks at the terminal; `None` without one. The answer is in lower case, and empty if it cannot be
@@ -12,7 +13,8 @@ pub fn ask(question: &str) -> Option<String> {
     }
     // Without a prompt, the answer is still read.
     let _ = write!(io::stderr(), "{question} ");
-    let answer = io::stdin().lines().next().and_then(Result::ok).unwrap_or_default();
+    let answer =
+        bounded::read_line(io::stdin().lock(), Limit::Value).ok().flatten().unwrap_or_default();
     Some(answer.trim().to_ascii_lowercase())
 }
 

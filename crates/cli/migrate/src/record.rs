@@ -5,6 +5,7 @@ use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use command_line::Failure;
 use serde::{Deserialize, Serialize};
 
@@ -91,7 +92,7 @@ impl Record {
                 );
                 return Err(io::Error::other(text));
             }
-            let record = serde_json::from_reader(io::BufReader::new(file)).ok();
+            let record = serde_json::from_slice(&bounded::read_all(file, Limit::Manifest)?).ok();
             record.filter(|record: &Record| record.version == VERSION).ok_or_else(|| {
                 io::Error::other(
                     "it is damaged or of a later release; remove it, and pass --start-java",

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use bounded::Limit;
 use client::Server;
 use command_line::{ClientPort, Failure, Output, Target, TargetArgs, state_dir};
 use config::{Config, SystemProperties};
@@ -32,7 +33,7 @@ fn last_site_file() -> Option<PathBuf> {
 }
 
 fn data_dir_of(config: &Path, process: Option<&Process>) -> Option<PathBuf> {
-    let lines = config::parse_properties(&fs::read(config).ok()?).ok()?;
+    let lines = config::parse_properties(&bounded::read(config, Limit::Config).ok()?).ok()?;
     let dir = Path::new(&lines.find("dataDir")?.value).to_owned();
     process.map_or(dir.clone(), |process| process.resolve(&dir)).canonicalize().ok()
 }
@@ -58,8 +59,9 @@ impl Site {
         output: Output,
     ) -> Result<Self, Failure> {
         let running: Vec<_> = Process::all().into_iter().filter(Process::shares_network).collect();
-        let last: Option<(PathBuf, PathBuf)> =
-            last_site_file().and_then(|file| serde_json::from_slice(&fs::read(file).ok()?).ok());
+        let last: Option<(PathBuf, PathBuf)> = last_site_file().and_then(|file| {
+            serde_json::from_slice(&bounded::read(file, Limit::Config).ok()?).ok()
+        });
         if named.is_none() {
             require_argument_files(&running)?;
         }

@@ -11,6 +11,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use bounded::Limit;
 use proto::{TxnDigest, Zxid, ZxidDigest};
 use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
 use storage::vfs::{OsVfs, Vfs};
@@ -59,7 +60,7 @@ pub(crate) fn check(dirs: &DataDirs) -> Result<()> {
 
 /// Apache's server takes no lock, so only its pid file shows it, and only on Linux.
 fn has_live_pid_file(dir: &Path) -> bool {
-    let text = fs::read_to_string(dir.join(PID_FILE)).unwrap_or_default();
+    let text = bounded::read_to_string(dir.join(PID_FILE), Limit::Value).unwrap_or_default();
     let Ok(pid) = text.trim().parse::<u32>() else { return false };
     let command = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
     String::from_utf8_lossy(&command).contains("org.apache.zookeeper.server.")

@@ -1,9 +1,10 @@
 //! `--set` and `--unset`: changes keys of a configuration, however its lines are written.
 
-use std::fs::{self, OpenOptions};
+use std::fs::OpenOptions;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use config::{escape_non_ascii, parse_properties, text};
 
 use crate::repair::keep_copy;
@@ -13,7 +14,7 @@ pub type Change = (String, Option<String>);
 
 /// Changes the file after making a backup, whose path is returned.
 pub fn apply(path: &Path, changes: &[Change]) -> io::Result<PathBuf> {
-    let bytes = changed(fs::read(path)?, changes)?;
+    let bytes = changed(bounded::read(path, Limit::Config)?, changes)?;
     // In place, which keeps the owner, a symbolic link and a bind mount.
     let mut file = OpenOptions::new().write(true).open(path)?;
     let folder = path.parent().unwrap_or(Path::new("."));

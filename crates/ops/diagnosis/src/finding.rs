@@ -99,7 +99,7 @@ impl Problem {
             check: "",
             weight,
             place: place.to_string(),
-            what: what.into(),
+            what: bounded::shorten(&what.into()).into_owned(),
             why: "",
             fix: None,
             next: next.into(),

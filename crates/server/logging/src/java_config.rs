@@ -1,8 +1,8 @@
 //! The site's `logback.xml` or `log4j.properties`, translated into the `zookeeper.log.*` settings.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use config::{Config, Origin, Source, SystemProperties, path_of_url};
 use tracing::level_filters::LevelFilter;
 
@@ -84,7 +84,7 @@ fn find(config: &Config) -> Option<PathBuf> {
 }
 
 fn read(path: &Path, properties: &SystemProperties) -> Result<Vec<Logger>, String> {
-    let bytes = fs::read(path).map_err(|error| error.to_string())?;
+    let bytes = bounded::read(path, Limit::Config).map_err(|error| error.to_string())?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     if name.starts_with("log4j2") || name.starts_with("log4j") && name.ends_with(".xml") {
         return Err("only logback.xml and log4j 1 properties files are read".to_owned());

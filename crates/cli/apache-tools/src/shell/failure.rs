@@ -21,7 +21,9 @@ pub(crate) type Outcome = Result<(), Failure>;
 impl Failure {
     /// A failure with exit code 1.
     pub fn new(text: impl Into<String>) -> Self {
-        Failure { text: text.into(), exit_code: 1, code: None, path: None, is_fatal: false }
+        // A line may quote a word of any length.
+        let text = Vec::from_iter(text.into().split('\n').map(bounded::shorten)).join("\n");
+        Failure { text, exit_code: 1, code: None, path: None, is_fatal: false }
     }
 
     pub fn unknown_command(name: &str) -> Self {

@@ -5,6 +5,7 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::PathBuf;
 
+use bounded::Limit;
 use command_line::state_dir;
 
 /// How many lines are loaded. The file is cut back to this when it holds twice as many.
@@ -23,7 +24,7 @@ impl HistoryFile {
     }
 
     pub fn load(&self) -> Vec<String> {
-        let bytes = fs::read(&self.0).unwrap_or_default();
+        let bytes = bounded::read(&self.0, Limit::Command).unwrap_or_default();
         let mut lines: Vec<_> = String::from_utf8_lossy(&bytes).lines().map(Into::into).collect();
         let excess = lines.drain(..lines.len().saturating_sub(LINES_MAX)).count();
         if excess > LINES_MAX {

@@ -145,6 +145,12 @@ impl<'a> Shell<'a> {
                     line = input.next() => match line {
                         ReadResult::Text(line) => return Some(line),
                         ReadResult::Interrupted => break,
+                        ReadResult::Refused(text) => {
+                            let failure = Failure::new(text);
+                            self.exit_code = failure.exit_code;
+                            self.console.failure(&failure);
+                            return None;
+                        }
                         ReadResult::End => return None,
                     },
                 }

@@ -2,8 +2,8 @@
 //! settings of ZooKeeper's client, and may be a broker's whole configuration.
 
 use std::error::Error;
-use std::fs;
 
+use bounded::Limit;
 use clap::error::ErrorKind;
 
 const OPTION: &str = "-zk-tls-config-file";
@@ -35,7 +35,7 @@ fn is_option(word: &str) -> bool {
 
 fn read(file: &str) -> Result<Vec<String>, Box<dyn Error>> {
     let mut properties = Vec::new();
-    for entry in config::parse_properties(&fs::read(file)?)?.iter() {
+    for entry in config::parse_properties(&bounded::read(file, Limit::Config)?)?.iter() {
         let Some(key) = entry.key.strip_prefix("zookeeper.ssl.") else { continue };
         let value = entry.value.trim();
         let is_boolean = value.to_ascii_lowercase().parse::<bool>().is_ok();

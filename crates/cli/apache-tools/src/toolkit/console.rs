@@ -3,6 +3,8 @@
 use std::fmt::{self, Arguments, Display};
 use std::io::{self, BufRead, BufWriter, ErrorKind, Write};
 
+use bounded::Limit;
+
 /// The standard streams of a tool.
 ///
 /// As with Java's `System.out`, a stream that is closed swallows what follows: a repair goes on
@@ -86,10 +88,7 @@ impl<'a> Console<'a> {
     /// The next line of standard input without its end; `None` at its end.
     pub(crate) fn next_line(&mut self) -> Option<String> {
         self.flush();
-        let mut line = Vec::new();
-        let got = self.input.read_until(b'\n', &mut line).unwrap_or(0);
-        let text = String::from_utf8_lossy(&line);
-        (got > 0).then(|| text.trim_end_matches(['\r', '\n']).to_owned())
+        bounded::read_line(&mut *self.input, Limit::Value).ok()?
     }
 }
 

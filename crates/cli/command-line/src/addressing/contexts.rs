@@ -5,6 +5,7 @@ use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use ops::{Failure, FailureKind, closest_name};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -32,7 +33,8 @@ impl Contexts {
         if !path.exists() {
             return Ok(none);
         }
-        let bytes = fs::read(&path).map_err(|error| Failure::file("read", &path, &error))?;
+        let bytes = bounded::read(&path, Limit::Config)
+            .map_err(|error| Failure::file("read", &path, &error))?;
         let text = config::text::decode(&bytes);
         let version =
             serde_json::from_str(&text).ok().and_then(|file: Value| file["version"].as_u64());

@@ -1,9 +1,9 @@
 //! Where an ensemble is and how to log in: the same fields as options, as variables and in a context.
 
-use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::{env, fmt, fs};
+use std::{env, fmt};
 
+use bounded::Limit;
 use clap::builder::BoolishValueParser;
 use ops::{Failure, admin_port};
 use serde::{Deserialize, Serialize};
@@ -12,8 +12,6 @@ use tls::folder;
 use super::{Layer, Source, Target};
 
 pub(crate) const TLS_DIR_VARIABLE: &str = "OXKEEPER_TLS_DIR";
-/// Far above any password; it stops an endless file.
-const PASSWORD_MAX_BYTES: u64 = 64 << 10;
 
 #[derive(Clone, Default, PartialEq, Eq, clap::Args, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -207,13 +205,11 @@ impl Settings {
 }
 
 fn read_password(file: &Path) -> Result<String, Failure> {
-    let mut bytes = Vec::new();
-    let read = fs::File::open(file)
-        .and_then(|opened| opened.take(PASSWORD_MAX_BYTES).read_to_end(&mut bytes));
-    let length = read.map_err(|error| Failure::file("read", file, &error))?;
+    let bytes =
+        bounded::read(file, Limit::Value).map_err(|error| Failure::file("read", file, &error))?;
     let text = config::text::decode(&bytes);
     let password = text.trim_end_matches(['\r', '\n']);
-    if password.is_empty() || password.contains('\n') || length as u64 == PASSWORD_MAX_BYTES {
+    if password.is_empty() || password.contains('\n') {
         let text = format!("{} must hold the password as its only line", file.display());
         return Err(Failure::invalid(text));
     }

@@ -1,11 +1,9 @@
 //! Reads a user's new password.
 
-use std::io::{Read, stdin};
+use std::io::stdin;
 
+use bounded::Limit;
 use command_line::{Failure, prompt};
-
-/// Enough to tell that a password is too long.
-const INPUT_MAX_BYTES: u64 = 4096;
 
 /// Asks twice at the terminal. Without one it reads standard input, if `--password-stdin` says so.
 pub(super) fn read(user: &str, password_stdin: bool) -> Result<String, Failure> {
@@ -26,8 +24,9 @@ pub(super) fn read(user: &str, password_stdin: bool) -> Result<String, Failure> 
 
 /// Reads standard input, without the line end and byte order mark that editors add.
 fn read_stdin() -> Result<String, Failure> {
-    let mut text = String::new();
-    let read = stdin().take(INPUT_MAX_BYTES).read_to_string(&mut text);
-    read.map_err(|why| Failure::invalid(format!("cannot read the password as UTF-8: {why}")))?;
+    let bytes = bounded::read_all(stdin(), Limit::Value)
+        .map_err(|why| Failure::invalid(format!("cannot read the password: {why}")))?;
+    let text = String::from_utf8(bytes)
+        .map_err(|why| Failure::invalid(format!("cannot read the password as UTF-8: {why}")))?;
     Ok(text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']).to_owned())
 }

@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use config::{Membership, Properties, parse_properties};
 use diagnosis::edit::{self, Change};
 
@@ -15,7 +16,11 @@ pub(super) struct ConfigFile {
 
 impl ConfigFile {
     pub fn read(path: PathBuf) -> io::Result<Self> {
-        let bytes = if path.exists() { fs::read(&path).map_err(at(&path))? } else { Vec::new() };
+        let bytes = if path.exists() {
+            bounded::read(&path, Limit::Config).map_err(at(&path))?
+        } else {
+            Vec::new()
+        };
         let settings =
             parse_properties(&bytes).map_err(|error| at(&path)(io::Error::other(error)))?;
         Ok(ConfigFile { path, settings })
@@ -31,7 +36,7 @@ impl ConfigFile {
         if !path.exists() {
             return Ok(None);
         }
-        let list = config::read_members(&fs::read(path).map_err(at(path))?);
+        let list = config::read_members(&bounded::read(path, Limit::Config).map_err(at(path))?);
         let mut list = list.map_err(|error| at(path)(io::Error::other(error)))?;
         list.version = config::config_version_of_name(path).unwrap_or(list.version);
         Ok(Some(list))
@@ -44,7 +49,8 @@ impl ConfigFile {
             return Ok(());
         }
         let heading = b"# A server of an ensemble on one machine.\n".to_vec();
-        let text = if self.path.exists() { fs::read(&self.path)? } else { heading };
+        let text =
+            if self.path.exists() { bounded::read(&self.path, Limit::Config)? } else { heading };
         let temporary = self.path.with_extension("cfg.new");
         let written = fs::write(&temporary, edit::changed(text, &changes)?);
         written.and_then(|()| fs::rename(&temporary, &self.path)).map_err(at(&self.path))

@@ -9,6 +9,7 @@ use std::io;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use config::{Config, Properties, SystemProperties, parse_properties};
 use diagnosis::edit;
 
@@ -61,7 +62,7 @@ impl<'a> Layout<'a> {
             let text = "another ensemble runs in this directory; quit it, or pass another --dir";
             return Err(at(&dir)(io::Error::other(text)));
         }
-        let last_start = fs::read(dir.join(LAST_START)).unwrap_or_default();
+        let last_start = bounded::read(dir.join(LAST_START), Limit::Config).unwrap_or_default();
         let last_start = parse_properties(&last_start).unwrap_or_default();
         Ok(Layout { options, dir, last_start, _lock: lock })
     }
@@ -123,7 +124,8 @@ impl<'a> Layout<'a> {
     pub fn record(&self, keys: &[&str]) -> io::Result<()> {
         let path = self.dir.join(LAST_START);
         let changes: Vec<_> = keys.iter().map(|key| set(key, self.option(key))).collect();
-        let text = edit::changed(fs::read(&path).unwrap_or_default(), &changes)?;
+        let text =
+            edit::changed(bounded::read(&path, Limit::Config).unwrap_or_default(), &changes)?;
         fs::write(&path, text).map_err(at(&path))
     }
 

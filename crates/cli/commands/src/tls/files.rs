@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;
 
+use bounded::Limit;
 use command_line::Failure;
 use rcgen::KeyPair;
 use tempfile::{Builder, NamedTempFile};
@@ -20,7 +21,7 @@ pub(super) enum Access {
 }
 
 pub(super) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
-    fs::read(path).map_err(|error| Failure::file("read", path, &error))
+    bounded::read(path, Limit::Credentials).map_err(|error| Failure::file("read", path, &error))
 }
 
 pub(super) fn key(path: &Path) -> Result<KeyPair, Failure> {

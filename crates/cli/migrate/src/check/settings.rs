@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use admin::jmx_exporter::{Agent, Rules};
+use bounded::Limit;
 use config::{Config, SystemProperties};
 use server::Server;
 
@@ -89,7 +90,7 @@ fn java_release(program: &Path) -> Option<u32> {
         .ancestors()
         .skip(2)
         .take(2)
-        .find_map(|home| std::fs::read_to_string(home.join("release")).ok())?;
+        .find_map(|home| bounded::read_to_string(home.join("release"), Limit::Config).ok())?;
     let version = text.lines().find_map(|line| line.strip_prefix("JAVA_VERSION=\""))?;
     version
         .strip_prefix("1.")

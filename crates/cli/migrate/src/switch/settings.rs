@@ -1,10 +1,10 @@
 //! The settings that one server hands on to the next. A lost one could be a demand to log in.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
 
 use admin::jmx_exporter::Agent;
+use bounded::Limit;
 use config::keys;
 
 use crate::launch::Launch;
@@ -17,7 +17,7 @@ pub(super) struct Settings(BTreeMap<String, String>);
 impl Settings {
     pub fn of(config_file: &Path, launch: &Launch) -> Self {
         let flags = launch.properties();
-        let text = fs::read(config_file).unwrap_or_default();
+        let text = bounded::read(config_file, Limit::Config).unwrap_or_default();
         let lines = config::parse_properties(&text).unwrap_or_default();
         let of_file = lines.iter().filter_map(|line| {
             let spec = keys::by_key(&line.key)?;

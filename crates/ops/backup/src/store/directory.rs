@@ -5,6 +5,7 @@ use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use storage::vfs::{OsVfs, Vfs};
 
 use super::{Lock, Store, Version};
@@ -104,7 +105,8 @@ impl Store for Directory {
 
     fn read_manifest(&self) -> Result<Option<(Vec<u8>, Version)>> {
         let path = self.path.join(manifest::NAME);
-        let bytes = found(fs::read(&path)).map_err(Error::io("read", &path))?;
+        let bytes =
+            found(bounded::read(&path, Limit::Manifest)).map_err(Error::io("read", &path))?;
         Ok(bytes.map(|bytes| (version(&bytes), bytes)).map(|(version, bytes)| (bytes, version)))
     }
 

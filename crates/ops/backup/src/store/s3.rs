@@ -6,6 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use bounded::Limit;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{StreamExt, TryStreamExt};
 use object_store::aws::AmazonS3;
@@ -142,6 +143,8 @@ impl Store for Bucket {
     fn read_manifest(&self) -> Result<Option<(Vec<u8>, Version)>> {
         let Some(found) = self.get(manifest::NAME)? else { return Ok(None) };
         let version = self.version(found.meta.e_tag.clone())?;
+        let place = std::path::Path::new(&self.location).join(manifest::NAME);
+        Limit::Manifest.check(found.meta.size).map_err(Error::io("read", &place))?;
         let bytes = wait_for(found.bytes()).map_err(self.failed("read", manifest::NAME))?;
         Ok(Some((bytes.into(), version)))
     }

@@ -1,8 +1,9 @@
 //! The S3 client as the `AWS_*` variables configure it, and what its errors mean.
 
+use std::env;
 use std::time::Duration;
-use std::{env, fs};
 
+use bounded::Limit;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key};
 use object_store::{BackoffConfig, Certificate, ClientConfigKey, ClientOptions, RetryConfig};
 use ops::admin_port;
@@ -77,7 +78,7 @@ fn with_authorities() -> Result<ClientOptions> {
         return Ok(ClientOptions::new());
     };
     let name = path.display();
-    let pem = fs::read(&path)
+    let pem = bounded::read(&path, Limit::Credentials)
         .map_err(|error| Error::Refused(format!("cannot read {CA_BUNDLE}={name}: {error}")))?;
     let certificates = Certificate::from_pem_bundle(&pem).unwrap_or_default();
     if certificates.is_empty() {

@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use config::{Config, Entry, Member, Membership, Properties, ServerId, SystemProperties, text};
 
 use super::directory::Context;
@@ -63,11 +64,13 @@ impl ConfigFile {
         installation: &Installation,
         process: Option<ServerProcess>,
     ) -> io::Result<Self> {
-        let bytes = fs::read(path)?;
+        let bytes = bounded::read(path, Limit::Config)?;
         let lines = config::parse_properties(&bytes).unwrap_or_default();
         let server_cwd = process.as_ref().and_then(|process| process.cwd.as_deref());
         let in_cwd = |file| server_cwd.unwrap_or(Path::new("")).join(file);
-        let dynamic = value_of(&lines, "dynamicConfigFile").map(in_cwd).map(fs::read);
+        let dynamic = value_of(&lines, "dynamicConfigFile")
+            .map(in_cwd)
+            .map(|file| bounded::read(file, Limit::Config));
         let list = match dynamic {
             Some(Ok(list)) => config::read_members(&list),
             _ => config::read_members(&bytes),
@@ -195,7 +198,7 @@ impl ConfigFile {
 
     /// The text of `myid`, trimmed.
     pub fn my_id(&self) -> Option<String> {
-        Some(text::first_line(&fs::read(self.data_dir()?.join("myid")).ok()?))
+        Some(text::first_line(&bounded::read(self.data_dir()?.join("myid"), Limit::Value).ok()?))
     }
 
     /// The id in `myid`, if it is a number.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Instant, UNIX_EPOCH};
 
+use bounded::Limit;
 use proto::jute::Limits;
 use storage::vfs::{OsVfs, Vfs};
 use storage::{DataDirs, EpochError, EpochStore, NamedFile, State, StateFile};
@@ -113,7 +114,7 @@ impl DataFiles {
         DataFiles {
             files,
             logs: storage::logs(&OsVfs, &dirs.log_dir()).unwrap_or_default(),
-            my_id: fs::read(dirs.data_dir.join("myid"))
+            my_id: bounded::read(dirs.data_dir.join("myid"), Limit::Value)
                 .ok()
                 .map(|bytes| config::text::first_line(&bytes)),
             pid_file: pid_file(&dirs.data_dir),
@@ -173,7 +174,7 @@ fn read_state(dirs: &DataDirs) -> Option<State> {
 fn set_aside_reasons(dirs: &DataDirs) -> Vec<(PathBuf, String)> {
     let with_reason = |name: &str| {
         let folder = dirs.snap_dir().join(name);
-        let reason = fs::read(folder.join(storage::REASON_FILE)).ok()?;
+        let reason = bounded::read(folder.join(storage::REASON_FILE), Limit::Value).ok()?;
         Some((folder, config::text::first_line(&reason)))
     };
     storage::SET_ASIDE_FOLDERS.into_iter().filter_map(with_reason).collect()
@@ -188,7 +189,7 @@ fn epoch_error(dirs: &DataDirs, history: &History, state: Option<State>) -> Opti
 
 fn pid_file(data_dir: &Path) -> Option<PidFile> {
     let path = data_dir.join(PID_FILE);
-    let text = fs::read_to_string(&path).ok()?.trim().to_owned();
+    let text = bounded::read_to_string(&path, Limit::Value).ok()?.trim().to_owned();
     let is_live = text.parse().is_ok_and(is_server);
     Some(PidFile { path, text, is_live })
 }

@@ -2,8 +2,9 @@
 
 use std::env;
 use std::fmt;
-use std::fs;
 use std::path::{Path, PathBuf, absolute};
+
+use bounded::Limit;
 
 use crate::system;
 
@@ -110,7 +111,8 @@ fn log_dir(home: Option<&Path>, config: Option<&Path>) -> Option<PathBuf> {
         return default.map(|home| home.join("logs")).or_else(|| absolute(dir).ok());
     }
     let sets_it = |name: &str| {
-        let file = config.and_then(|config| fs::read(config.with_file_name(name)).ok());
+        let file = config
+            .and_then(|config| bounded::read(config.with_file_name(name), Limit::Config).ok());
         file.is_some_and(|bytes| config::text::decode(&bytes).contains("ZOO_LOG_DIR"))
     };
     let is_set = sets_it("zookeeper-env.sh") || sets_it("java.env");

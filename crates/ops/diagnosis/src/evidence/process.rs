@@ -1,7 +1,9 @@
 //! Finds the process that runs a configuration.
 
 use std::path::{Path, PathBuf};
-use std::{env, fmt, fs};
+use std::{env, fmt};
+
+use bounded::Limit;
 
 use crate::system::{is_same_file, path_in_process, server_processes, user_of, working_dir};
 
@@ -42,7 +44,7 @@ impl ServerProcess {
 }
 
 fn data_dir(config: &Path) -> Option<PathBuf> {
-    let bytes = config.is_file().then(|| fs::read(config).ok())??;
+    let bytes = config.is_file().then(|| bounded::read(config, Limit::Config).ok())??;
     Some(config::parse_properties(&bytes).ok()?.find("dataDir")?.value.clone().into())
 }
 

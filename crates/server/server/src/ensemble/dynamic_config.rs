@@ -14,6 +14,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use bounded::Limit;
 use config::{Config, Member, ServerId, Source};
 use membership::{Configuration, View};
 use storage::vfs::{OpenMode, OsVfs, Vfs};
@@ -89,7 +90,9 @@ impl DynamicConfigFiles {
 
     fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
         let file = self.vfs.open(path, OpenMode::Read)?;
-        let mut text = vec![0; file.len()? as usize];
+        let len = file.len()?;
+        Limit::Config.check(len)?;
+        let mut text = vec![0; len as usize];
         let mut done = 0;
         while done < text.len() {
             match file.read_at(&mut text[done..], done as u64)? {

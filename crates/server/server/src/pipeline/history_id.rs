@@ -8,6 +8,8 @@ use std::io::{self, ErrorKind, Write};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
+use bounded::Limit;
+
 const FILE: &str = "oxkeeper.history";
 const DIGITS: usize = 16;
 
@@ -16,7 +18,7 @@ static CREATING: Mutex<()> = Mutex::new(());
 pub(crate) fn get_or_create(snap_dir: &Path) -> io::Result<String> {
     let _alone = CREATING.lock().unwrap_or_else(PoisonError::into_inner);
     let path = snap_dir.join(FILE);
-    match fs::read(&path) {
+    match bounded::read(&path, Limit::Value) {
         Ok(id) if id.len() == DIGITS => return Ok(String::from_utf8_lossy(&id).into_owned()),
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         _ => {}

@@ -1,5 +1,6 @@
 //! The shell's `version`, `config` and `reconfig`.
 
+use bounded::Limit;
 use client::{Data, Reconfig};
 use config::Properties;
 use ops::subtree;
@@ -102,7 +103,7 @@ fn change(args: &Arguments) -> Result<Reconfig<'static>, Failure> {
 /// The lines of a configuration file that make the ensemble.
 fn members_of_file(file: &str) -> Result<String, Failure> {
     let refused = |why: String| Failure::new(format!("Error processing {file}: {why}"));
-    let bytes = std::fs::read(file).map_err(|error| refused(error.to_string()))?;
+    let bytes = bounded::read(file, Limit::Config).map_err(|error| refused(error.to_string()))?;
     let properties =
         config::parse_properties(&bytes).map_err(|error| refused(error.to_string()))?;
     let is_member = |key: &str| ["server.", "group.", "weight."].iter().any(|p| key.starts_with(p));

@@ -2,9 +2,10 @@
 
 mod completion;
 
-use std::io::stdin;
+use std::io::{ErrorKind, stdin};
 use std::sync::mpsc::{Receiver, Sender, channel};
 
+use bounded::Limit;
 use client::Client;
 use config::text::LineReader;
 use rustyline::error::ReadlineError;
@@ -22,6 +23,8 @@ pub(crate) enum ReadResult {
     Text(String),
     /// Ctrl-C: discard the line and prompt again.
     Interrupted,
+    /// The line is too long. The shell ends with this message.
+    Refused(String),
     End,
 }
 
@@ -81,9 +84,12 @@ impl Input {
 }
 
 fn read_lines(requests: &Receiver<ReadRequest>, answers: &answers::UnboundedSender<ReadResult>) {
-    let mut input = LineReader::new(stdin().lock());
+    let mut input = LineReader::with_limit(stdin().lock(), Limit::Command);
     while requests.recv().is_ok() {
         let line = match input.next() {
+            Some(Err(error)) if error.kind() == ErrorKind::FileTooLarge => {
+                ReadResult::Refused(format!("Cannot read the next command: {error}"))
+            }
             None | Some(Err(_)) => ReadResult::End,
             Some(Ok(bytes)) => ReadResult::Text(String::from_utf8_lossy(&bytes).into_owned()),
         };

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use bounded::Limit;
 use fancy_regex::Regex;
 use saphyr::{ScanError, Yaml, YamlLoader};
 use saphyr_parser::Parser;
@@ -118,7 +119,7 @@ impl Rules {
                 Err("it is no file of at most 4 MiB".to_owned())
             }
             _ => Self::parse(&String::from_utf8_lossy(
-                &fs::read(path).map_err(|error| error.to_string())?,
+                &bounded::read(path, Limit::Config).map_err(|error| error.to_string())?,
             )),
         };
         read().map_err(|why| Error::RuleFile(path.display().to_string(), why))
