@@ -382,9 +382,7 @@ fn decode_part(r: &mut Reader<'_>) -> Result<Txn, TxnError> {
     if op == OpCode::Multi.code() {
         return Err(TxnError::UnknownType(op));
     }
-    // The whole record was bounded when it was read, its parts need no second limit.
-    let limits = crate::jute::Limits { max_buffer_bytes: body.len(), extra_bytes: 0 };
-    Txn::decode_tolerant(op, &mut Reader::with_limits(body, limits))
+    Txn::decode_tolerant(op, &mut Reader::new(body))
 }
 
 fn path(r: &mut Reader<'_>) -> Result<Arc<str>, TxnError> {

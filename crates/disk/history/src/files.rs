@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use peer::changes::{Restriction, is_public};
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{AclList, Data, StatPersisted, TxnDigest, TxnHeader, Zxid, path};
 use storage::log::LogReader;
 use storage::snapshot::{SnapshotNode, SnapshotReader, valid_snapshots};
@@ -30,8 +30,6 @@ pub struct LogFiles {
     pub vfs: Arc<dyn Vfs>,
     /// The directories.
     pub dirs: DataDirs,
-    /// The bounds of a record.
-    pub limits: Limits,
     /// See [`Zxid::follows`].
     pub initial_counter: u32,
     /// By path and time of modification.
@@ -70,8 +68,8 @@ pub struct InitialVersion {
 
 impl LogFiles {
     /// It opens no file.
-    pub fn new(vfs: Arc<dyn Vfs>, dirs: DataDirs, limits: Limits, initial_counter: u32) -> Self {
-        LogFiles { vfs, dirs, limits, initial_counter, summaries: Arc::default() }
+    pub fn new(vfs: Arc<dyn Vfs>, dirs: DataDirs, initial_counter: u32) -> Self {
+        LogFiles { vfs, dirs, initial_counter, summaries: Arc::default() }
     }
 
     pub(crate) fn initial_version(
@@ -119,7 +117,7 @@ impl LogFiles {
             reserved = reserved.and_then(|()| memory.grow(acl_bytes(acl)));
             reserved.is_ok()
         };
-        let reader = SnapshotReader::open_keeping(&*self.vfs, &file.path, self.limits, &mut keeps)?;
+        let reader = SnapshotReader::open_keeping(&*self.vfs, &file.path, &mut keeps)?;
         Ok(reserved.map(|()| reader)?)
     }
 
@@ -133,9 +131,7 @@ impl LogFiles {
         let mut memory = account.map(Account::empty);
         let mut reader = match &mut memory {
             Some(memory) => self.open_snapshot(file, memory)?,
-            None => {
-                SnapshotReader::open_keeping(&*self.vfs, &file.path, self.limits, &mut |_| false)?
-            }
+            None => SnapshotReader::open_keeping(&*self.vfs, &file.path, &mut |_| false)?,
         };
         let acls: BTreeMap<i64, AclList> = reader.acls().iter().cloned().collect();
         let open = AclList::open();
@@ -255,7 +251,7 @@ impl LogFiles {
             TxnHeader::decode(&mut Reader::new(record)).is_ok_and(|it| it.time_ms < time_ms)
         };
         for log in self.logs()?.iter().rev().filter(|log| log.zxid <= upto) {
-            let mut reader = LogReader::open(&*self.vfs, &log.path, self.limits)?;
+            let mut reader = LogReader::open(&*self.vfs, &log.path)?;
             let mut last = None;
             while last < Some(upto)
                 && let Some(record) =

@@ -109,7 +109,7 @@ impl LogFiles {
 
     /// Whether a snapshot is of another history than `txn`, the logged transaction of its zxid.
     pub(crate) fn contradicts_record(&self, snapshot: &NamedFile, txn: &[u8]) -> bool {
-        let record = TxnRecord::decode(&mut Reader::with_limits(txn, self.limits)).ok();
+        let record = TxnRecord::decode(&mut Reader::new(txn)).ok();
         let logged = record.and_then(|it| it.digest).filter(|it| it.version == TxnDigest::VERSION);
         let logged = logged.map(|it| it.tree_digest);
         // This saves reading the whole snapshot in the usual case.
@@ -129,7 +129,7 @@ impl LogFiles {
 
     /// Whether `txn` was in the logs already when the snapshot before it came from elsewhere.
     fn was_replayed_on_foreign_tree(&self, txn: &[u8]) -> bool {
-        let record = TxnRecord::decode(&mut Reader::with_limits(txn, self.limits));
+        let record = TxnRecord::decode(&mut Reader::new(txn));
         // A digest shows this without reading the snapshot.
         let Ok(TxnRecord { header, digest: None, .. }) = record else { return false };
         let Some(base) = self.snapshot_upto(Zxid(header.zxid.0 - 1)) else { return false };
@@ -207,8 +207,7 @@ impl LogFiles {
 
     fn logged(&self, zxid: Zxid) -> Option<Vec<u8>> {
         let before = Zxid::new(zxid.epoch(), zxid.counter().checked_sub(1)?);
-        let mut logs =
-            LogChain::open(&*self.vfs, &self.dirs.log_dir(), before, self.limits).ok()?;
+        let mut logs = LogChain::open(&*self.vfs, &self.dirs.log_dir(), before).ok()?;
         loop {
             let (_, record) = logs.next().ok()??;
             if record.zxid >= zxid {

@@ -116,8 +116,7 @@ impl LogCursor {
         let next = match self.log {
             Some(current) => self.log_after(&logs, current).cloned(),
             None => {
-                let selection =
-                    select_logs(&*self.files.vfs, &logs, self.position, self.files.limits);
+                let selection = select_logs(&*self.files.vfs, &logs, self.position);
                 self.strays = selection.strays;
                 self.snapshots = self.files.snapshots()?;
                 selection.logs.into_iter().next()
@@ -125,10 +124,10 @@ impl LogCursor {
         };
         let Some(log) = next else { return Ok(false) };
         self.log = Some(log.zxid);
-        self.reader = match LogReader::open(&*self.files.vfs, &log.path, self.files.limits) {
+        self.reader = match LogReader::open(&*self.files.vfs, &log.path) {
             Ok(mut reader) => {
                 let next = self.log_after(&logs, log.zxid);
-                reader.set_next_log(&*self.files.vfs, next, self.files.limits);
+                reader.set_next_log(&*self.files.vfs, next);
                 Some(reader)
             }
             // The next record shows whether anything is missing.

@@ -96,9 +96,7 @@ impl LoggedChanges {
         self.cursor_memory.cover(buffer_bytes(bytes.len()))?;
         batch.memory.cover(batch.bytes + bytes.len())?;
         let _alone = (bytes.len() > LARGE_TXN_BYTES).then(|| self.history.lock_resolving());
-        let limits = self.history.files().limits;
-        let record = TxnRecord::decode(&mut Reader::with_limits(bytes, limits))
-            .map_err(Error::in_txn(zxid))?;
+        let record = TxnRecord::decode(&mut Reader::new(bytes)).map_err(Error::in_txn(zxid))?;
         let first = batch.changes.len();
         resolve(&record, &self.nodes, &mut batch.changes);
         let added = &batch.changes[first..];

@@ -172,7 +172,7 @@ impl Transactions {
     ) -> Result<(), Error> {
         let mut buffers = self.account.reserve(buffer_bytes(0))?;
         let mut visit = |zxid: Zxid, bytes: &[u8]| {
-            let input = || Reader::with_limits(bytes, self.history.files().limits);
+            let input = || Reader::new(bytes);
             buffers.cover(buffer_bytes(bytes.len()))?;
             let op = TxnHeader::decode(&mut input()).map_err(Error::in_txn(zxid))?.op;
             if zxid > upto || !is_wanted(op) {

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use history::{Account, Budget, Error, History, LogFiles, Need, OutOfMemory, Revocations};
 use peer::changes::{AppliedTxns, Change, ChangeKind, CommitState, DeleteCause};
-use proto::jute::Limits;
 use proto::{Acl, AclList, Data, Id, SessionId, StatPersisted, Txn, TxnHeader, TxnRecord, Zxid};
 use storage::log::{LogOptions, LogWriter};
 use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
@@ -41,7 +40,7 @@ impl Server {
         let (vfs, dirs): (Arc<dyn Vfs>, _) = (Arc::new(MemVfs::new()), DataDirs::new("/data"));
         dirs.prepare(&*vfs, true).unwrap();
         let log = LogWriter::open(vfs.clone(), &dirs.log_dir(), LOG);
-        let files = LogFiles::new(vfs.clone(), dirs.clone(), Limits::default(), 0);
+        let files = LogFiles::new(vfs.clone(), dirs.clone(), 0);
         Server { vfs, dirs, log, history: Arc::new(History::new(files, 10_000, false)) }
     }
 

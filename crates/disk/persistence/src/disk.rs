@@ -50,7 +50,7 @@ pub struct Done {
 /// Why a command failed.
 #[derive(Debug, Error)]
 pub enum ExecuteError {
-    /// The disk is full. Nothing has changed: retry the command later.
+    /// The disk is full. Retry the command later.
     #[error("{0}")]
     DiskFull(#[source] Error),
     /// A file cannot be written. This error and all below are fatal.
@@ -345,9 +345,9 @@ impl Disk {
     /// The leader's history may or may not contain such data: zxids of different origins do not tell.
     fn copy_if_unsynchronized(&mut self) -> Result<(), ExecuteError> {
         if let Some(data) = self.outside_data.filter(|_| self.state.is_unsynchronized) {
-            let Files { vfs, dirs, recovery, .. } = &self.files;
-            let folders = copy_aside(&**vfs, dirs, data.snapshot, recovery.limits, OUTSIDE_DATA)
-                .map_err(classify_error)?;
+            let Files { vfs, dirs, .. } = &self.files;
+            let folders =
+                copy_aside(&**vfs, dirs, data.snapshot, OUTSIDE_DATA).map_err(classify_error)?;
             warn_of_outside_data(&folders);
         }
         (self.outside_data, self.state.is_unsynchronized) = (None, false);
@@ -390,7 +390,7 @@ impl Disk {
                     set_aside(&**vfs, dirs, &format!("the files cannot be truncated to {to}"))?;
                 Err(ExecuteError::NoSnapshotToTruncateTo { to, folders: names(&folders) })
             }
-            result => Ok(result?),
+            result => result.map_err(classify_error),
         }
     }
 

@@ -64,8 +64,7 @@ impl Files {
         let ending = logs.windows(2).filter(|pair| pair[0].zxid.epoch() < pair[1].zxid.epoch());
         // The name proves nothing: a crash may have left the log without records.
         let first = |pair: &[storage::NamedFile]| {
-            let mut reader =
-                LogReader::open(&*self.vfs, &pair[0].path, self.recovery.limits).ok()?;
+            let mut reader = LogReader::open(&*self.vfs, &pair[0].path).ok()?;
             Some(reader.next().ok()??.zxid)
         };
         ending.rev().filter_map(first).take(storage::EpochEnds::COUNT).collect()
@@ -76,8 +75,8 @@ impl Files {
     /// # Errors
     /// See [`send_snapshot`].
     pub fn send_snapshot(&self, zxid: Zxid, out: &mut dyn Write) -> Result<(), TransferError> {
-        let (dir, limits) = (self.dirs.snap_dir(), self.recovery.limits);
-        send_snapshot(&*self.vfs, &dir, zxid, limits, out).map(drop)
+        let dir = self.dirs.snap_dir();
+        send_snapshot(&*self.vfs, &dir, zxid, out).map(drop)
     }
 
     /// Receives the leader's snapshot at `zxid` and stages it beside the old history. Also returns

@@ -89,11 +89,16 @@ fn note_text(note: &Note) -> String {
         Note::SkippedSnapshot { path, reason } => {
             format!("problem reading snap file {}, an older one is used: {reason}", path.display())
         }
-        Note::CutTornTail { path, offset, len_before } => format!(
-            "{} ended in the middle of a record that was never acknowledged: cut from {len_before} \
-             to {offset} bytes",
-            path.display()
-        ),
+        Note::CutTornTail { path, offset, len_before, kept } => {
+            let kept =
+                kept.as_ref().map(|copy| format!("; the rest is kept in {}", copy.display()));
+            format!(
+                "{} ended in the middle of a record that was never acknowledged: cut from \
+                 {len_before} to {offset} bytes{}",
+                path.display(),
+                kept.unwrap_or_default()
+            )
+        }
         Note::RemovedUnfinishedLog { path } => {
             format!("removed {}: its creation was cut short", path.display())
         }

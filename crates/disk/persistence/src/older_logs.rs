@@ -37,7 +37,7 @@ impl Files {
 
     /// `None` if the log is damaged, or its records are larger than `room_bytes`.
     fn read_entries(&self, path: &Path, mut room_bytes: u64) -> Option<Vec<Entry>> {
-        let mut reader = LogReader::open(&*self.vfs, path, self.recovery.limits).ok()?;
+        let mut reader = LogReader::open(&*self.vfs, path).ok()?;
         let mut entries = Vec::new();
         while let Some(record) = reader.next().ok()? {
             let bytes = record.txn.len() as u64;

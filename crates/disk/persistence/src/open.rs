@@ -157,7 +157,7 @@ impl Files {
         const REASON: &str =
             "This server has run standalone and has no nodes, so it joins as a new one";
         info!("{REASON}");
-        storage::copy_aside(&*self.vfs, &self.dirs, Zxid::ZERO, self.recovery.limits, REASON)?;
+        storage::copy_aside(&*self.vfs, &self.dirs, Zxid::ZERO, REASON)?;
         store.lower(Zxid::ZERO)?;
         storage::truncate(&self.vfs, &self.dirs, Zxid::ZERO, &self.recovery)?;
         Ok(())
@@ -273,7 +273,7 @@ fn record_start(store: &mut StateStore, recovered: Recovered) -> storage::Result
 }
 
 /// The cause without the advice for a standalone server.
-fn damage_text(error: &OpenError) -> String {
+pub(crate) fn damage_text(error: &OpenError) -> String {
     match error {
         OpenError::Unrepaired => "the history here is marked as damaged or incomplete".to_owned(),
         OpenError::Epochs(error) => error.to_string(),

@@ -63,7 +63,7 @@ pub fn entries(
         }
         error => error.into(),
     };
-    let mut chain = LogChain::open(vfs, &dir, after, options.limits).map_err(purged)?;
+    let mut chain = LogChain::open(vfs, &dir, after).map_err(purged)?;
     // Only now: the logs after a snapshot are kept as long as the snapshot is.
     let mut last = after;
     let mut has_beginning = holds_snapshot(vfs, dirs, after)?;

@@ -42,7 +42,7 @@ impl Incoming {
         input: &mut dyn Read,
         on_node: &mut dyn FnMut(SnapshotNode<'_>),
     ) -> Result<Self, TransferError> {
-        let (snap_dir, log_dir) = install::prepare_staging(&**vfs, dirs, options.limits)?;
+        let (snap_dir, log_dir) = install::prepare_staging(&**vfs, dirs)?;
         let snapshot = receive_snapshot(vfs, &snap_dir, zxid, options, input, on_node)?;
         let log = LogWriter::open(Arc::clone(vfs), &log_dir, log);
         let (vfs, dirs) = (Arc::clone(vfs), dirs.clone());
@@ -84,7 +84,7 @@ impl Incoming {
         self.log.close();
         let tail = self.options.snapshot_tail(self.snapshot.zxid(), self.digest);
         let snapshot = self.snapshot.finish(&tail)?;
-        install::install(&*self.vfs, &self.dirs, &snapshot, self.keep, self.options.limits)?;
+        install::install(&*self.vfs, &self.dirs, &snapshot, self.keep)?;
         Ok(end)
     }
 

@@ -3,8 +3,6 @@
 
 use std::path::{Path, PathBuf};
 
-use proto::jute::Limits;
-
 use proto::planted;
 
 use crate::history_files::{both_dirs, files, is_history, move_files, remove_files};
@@ -16,13 +14,9 @@ use crate::{DataDirs, Error, Keep, Result};
 const STAGING: &str = "incoming";
 
 /// Empty folders for a new snapshot and for the logs behind it.
-pub(crate) fn prepare_staging(
-    vfs: &dyn Vfs,
-    dirs: &DataDirs,
-    limits: Limits,
-) -> Result<(PathBuf, PathBuf)> {
+pub(crate) fn prepare_staging(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<(PathBuf, PathBuf)> {
     // An installation that failed halfway needs its staged files to finish.
-    pending::finish(vfs, dirs, limits)?;
+    pending::finish(vfs, dirs)?;
     clear_staging(vfs, dirs)?;
     for dir in both_dirs(dirs) {
         let staging = dir.join(STAGING);
@@ -55,13 +49,12 @@ pub(crate) fn install(
     dirs: &DataDirs,
     snapshot: &NamedFile,
     keep: Option<Keep>,
-    limits: Limits,
 ) -> Result<()> {
     let change = match keep {
         Some(keep) => Change::KeepAndInstall(keep, snapshot.name()),
         None => Change::InstallSnapshot(snapshot.name()),
     };
-    pending::commit(vfs, dirs, &change, limits)?;
+    pending::commit(vfs, dirs, &change)?;
     clear_staging(vfs, dirs).map(|_| ())
 }
 

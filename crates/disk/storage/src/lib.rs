@@ -120,3 +120,7 @@ pub use salvage::Salvage;
 pub use set_aside::{Keep, REASON_FILE, SET_ASIDE_FOLDERS, copy_aside, set_aside};
 pub use state::{Condition, EpochEnds, STATE_FILE, State, StateFile};
 pub use truncate::truncate;
+
+/// A reader takes up to this much memory for a length that no checksum has confirmed yet. It checks a
+/// longer record in the file first, so this decides only how a record is read, not whether.
+const UNCHECKED_MAX_BYTES: usize = 8 << 20;

@@ -12,7 +12,6 @@
 use std::path::Path;
 
 use proto::Zxid;
-use proto::jute::Limits;
 
 use crate::history_files::{both_dirs, files, is_history, remove_files};
 use crate::names::{STAGED_PREFIX, zxid_of};
@@ -78,12 +77,7 @@ impl Change {
 
 /// Commits `change` and performs it. After an error, either history may be in effect, depending on
 /// what reached the disk.
-pub(crate) fn commit(
-    vfs: &dyn Vfs,
-    dirs: &DataDirs,
-    change: &Change,
-    limits: Limits,
-) -> Result<()> {
+pub(crate) fn commit(vfs: &dyn Vfs, dirs: &DataDirs, change: &Change) -> Result<()> {
     let dir = dirs.snap_dir();
     let path = dir.join(change.file_name());
     let staged = dir.join(format!("{STAGED_PREFIX}{}", change.file_name()));
@@ -93,11 +87,11 @@ pub(crate) fn commit(
     file.sync_data().map_err(Error::io("sync", &staged))?;
     drop(file);
     rename(vfs, &dir, &staged, &path)?;
-    finish(vfs, dirs, limits).map(|_| ())
+    finish(vfs, dirs).map(|_| ())
 }
 
 /// Completes the committed changes that are unfinished; returns them.
-pub(crate) fn finish(vfs: &dyn Vfs, dirs: &DataDirs, limits: Limits) -> Result<Vec<Change>> {
+pub(crate) fn finish(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<Vec<Change>> {
     let dir = dirs.snap_dir();
     let mut made = Vec::new();
     while let Some(change) = next(vfs, &dir)? {
@@ -125,7 +119,7 @@ pub(crate) fn finish(vfs: &dyn Vfs, dirs: &DataDirs, limits: Limits) -> Result<V
                 continue;
             }
             Change::InstallLogs => install::move_logs(vfs, dirs)?,
-            Change::Truncate(to) => truncate::truncate_after(vfs, dirs, *to, limits)?,
+            Change::Truncate(to) => truncate::truncate_after(vfs, dirs, *to)?,
         }
         // Durable before anything is appended to the new history.
         remove_files(vfs, &dir, |name| Change::parse(name).as_ref() == Some(&change))?;

@@ -5,7 +5,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use proto::Zxid;
-use proto::jute::Limits;
 
 use crate::names::zxid_of;
 use crate::snapshot::{SnapshotReader, valid_snapshots};
@@ -39,14 +38,9 @@ impl Removed {
 /// The oldest snapshot kept is read to its end first: removing older files depends on it. If it is
 /// damaged the next older one takes its place, and if none can be read nothing is removed. A file
 /// that cannot be removed does not end the purge.
-pub fn purge(
-    vfs: &dyn Vfs,
-    dirs: &DataDirs,
-    retain: usize,
-    limits: Limits,
-) -> Result<Vec<Removed>> {
-    let Some(kept) = oldest_kept(vfs, dirs, retain, limits)? else { return Ok(Vec::new()) };
-    let mut removed = remove_before(vfs, dirs, kept.zxid, limits)?;
+pub fn purge(vfs: &dyn Vfs, dirs: &DataDirs, retain: usize) -> Result<Vec<Removed>> {
+    let Some(kept) = oldest_kept(vfs, dirs, retain)? else { return Ok(Vec::new()) };
+    let mut removed = remove_before(vfs, dirs, kept.zxid)?;
     removed.extend(purge_replaced(vfs, dirs, retain, 0)?);
     Ok(removed)
 }
@@ -83,35 +77,25 @@ pub fn purge_replaced(
 }
 
 /// The first step of [`purge`], which reads: the oldest snapshot that it keeps.
-pub fn oldest_kept(
-    vfs: &dyn Vfs,
-    dirs: &DataDirs,
-    retain: usize,
-    limits: Limits,
-) -> Result<Option<NamedFile>> {
+pub fn oldest_kept(vfs: &dyn Vfs, dirs: &DataDirs, retain: usize) -> Result<Option<NamedFile>> {
     if retain < RETAIN_MIN {
         return Err(Error::RetainCountTooSmall);
     }
     let valid = valid_snapshots(vfs, &dirs.snap_dir())?;
     let from = retain.min(valid.len()).saturating_sub(1);
     let reads = |file: &NamedFile| {
-        SnapshotReader::open(vfs, &file.path, limits).and_then(SnapshotReader::finish).is_ok()
+        SnapshotReader::open(vfs, &file.path).and_then(SnapshotReader::finish).is_ok()
     };
     Ok(valid.into_iter().rev().skip(from).find(reads))
 }
 
 /// The second step of [`purge`]: removes what the snapshot at `limit` does not need.
-pub fn remove_before(
-    vfs: &dyn Vfs,
-    dirs: &DataDirs,
-    limit: Zxid,
-    limits: Limits,
-) -> Result<Vec<Removed>> {
+pub fn remove_before(vfs: &dyn Vfs, dirs: &DataDirs, limit: Zxid) -> Result<Vec<Removed>> {
     let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
     // The log that starts at or before the limit may reach beyond it.
     let all = logs(vfs, &log_dir)?;
     let spanning = all.iter().rfind(|log| log.zxid <= limit).map_or(limit, |log| log.zxid);
-    let selection = log::select_logs(vfs, &all, limit, limits);
+    let selection = log::select_logs(vfs, &all, limit);
     let needed = selection.depends_on.or(selection.logs.first().map(|log| log.zxid));
     let first_log = needed.map_or(spanning, |needed| needed.min(spanning));
     // Snapshots first: as long as one is there, so are the logs after it.

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::history_files::remove_files;
 use crate::vfs::Vfs;
 use crate::{DataDirs, Error, RecoveryError, Result, log, names, set_aside};
 
@@ -51,6 +52,9 @@ impl<'a> Salvage<'a> {
 
     /// Keeps a copy of a file that is about to be changed.
     pub fn keep_copy(&mut self, path: &Path, reason: &str) -> Result<()> {
+        if self.has_copy(path) {
+            return Ok(());
+        }
         self.note(path, reason)?;
         set_aside::copy_file(self.vfs, path)
     }
@@ -69,8 +73,17 @@ impl<'a> Salvage<'a> {
     }
 
     fn take_away(&mut self, path: &Path, reason: &str) -> Result<()> {
+        if self.has_copy(path) {
+            let (dir, name) = (path.parent().unwrap_or(path), path.file_name().unwrap_or_default());
+            return remove_files(self.vfs, dir, |other| name == other).map(drop);
+        }
         self.note(path, reason)?;
         set_aside::move_file(self.vfs, path)
+    }
+
+    /// The first copy has the whole file, and what is left of it must not replace that.
+    fn has_copy(&self, path: &Path) -> bool {
+        self.kept.iter().any(|kept| kept == path)
     }
 
     fn note(&mut self, path: &Path, reason: &str) -> Result<()> {

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use proto::Zxid;
-use proto::jute::Limits;
 
 use crate::history_files::{both_dirs, files, is_history, move_files, remove_files};
 use crate::pending::{self, Change};
@@ -87,7 +86,7 @@ fn remove_replaced(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
 /// a member that lost its data must not vote as if there had been none.
 pub fn set_aside(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<PathBuf>> {
     let folders = begin(vfs, dirs, reason)?;
-    pending::commit(vfs, dirs, &Change::SetAside, Limits::default())?;
+    pending::commit(vfs, dirs, &Change::SetAside)?;
     Ok(folders)
 }
 
@@ -97,11 +96,10 @@ pub fn copy_aside(
     vfs: &dyn Vfs,
     dirs: &DataDirs,
     since: Zxid,
-    limits: Limits,
     reason: &str,
 ) -> Result<Vec<PathBuf>> {
     let logs = names::logs(vfs, &dirs.log_dir())?;
-    let logs = log::select_logs(vfs, &logs, since, limits).logs;
+    let logs = log::select_logs(vfs, &logs, since).logs;
     let mut snapshots = names::snapshots(vfs, &dirs.snap_dir())?;
     snapshots.retain(|snapshot| snapshot.zxid >= since);
     let folders = begin(vfs, dirs, reason)?;

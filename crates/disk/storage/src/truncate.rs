@@ -1,8 +1,8 @@
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use proto::jute::Limits;
 use proto::{Zxid, planted};
+use tracing::info;
 
 use crate::history_files::remove_files;
 use crate::log::{self, LogChain};
@@ -15,7 +15,7 @@ use crate::{DataDirs, Error, RecoveryOptions, Result, install};
 
 /// Durably truncates a member's history to `to`, as its leader requested. Zero leaves the empty
 /// tree of a new server. Returns where the history ends now, which is before `to` if that is the
-/// start of an epoch.
+/// start of an epoch. What is cut from the logs is kept beside them.
 ///
 /// No other log or snapshot may be written meanwhile. [`Error::NoSnapshotBelow`] when the files
 /// could not bring back the state at `to`: nothing was changed then, and only a snapshot from the
@@ -30,27 +30,25 @@ pub fn truncate(
     if to == Zxid::ZERO {
         return start_over(vfs, dirs, options).map(|()| to);
     }
-    pending::finish(&**vfs, dirs, options.limits)?;
+    pending::finish(&**vfs, dirs)?;
     let Some(end) = reachable_end(&**vfs, dirs, to, options)? else {
         return Err(Error::NoSnapshotBelow { dir: dirs.snap_dir(), zxid: to });
     };
-    pending::commit(&**vfs, dirs, &Change::Truncate(to), options.limits)?;
+    if !names::logs(&**vfs, &dirs.log_dir())?.is_empty() {
+        report_kept(to, log::keep_beyond(&**vfs, &dirs.log_dir(), &dirs.snap_dir(), to)?);
+    }
+    pending::commit(&**vfs, dirs, &Change::Truncate(to))?;
     Ok(end)
 }
 
 /// Removes everything after `to`.
-pub(crate) fn truncate_after(
-    vfs: &dyn Vfs,
-    dirs: &DataDirs,
-    to: Zxid,
-    limits: Limits,
-) -> Result<()> {
+pub(crate) fn truncate_after(vfs: &dyn Vfs, dirs: &DataDirs, to: Zxid) -> Result<()> {
     let (snap_dir, log_dir) = (dirs.snap_dir(), dirs.log_dir());
     remove_snapshots_after(vfs, &snap_dir, to)?;
     if names::logs(vfs, &log_dir)?.is_empty() {
         return Ok(());
     }
-    log::truncate(vfs, &log_dir, &snap_dir, to, limits).map(|_| ())
+    log::truncate(vfs, &log_dir, &snap_dir, to).map(|_| ())
 }
 
 /// Also removes those that only Java would read (`.tmp`).
@@ -62,9 +60,20 @@ fn remove_snapshots_after(vfs: &dyn Vfs, dir: &Path, to: Zxid) -> Result<()> {
 
 /// Replaces whatever is there by `snapshot.0`.
 fn start_over(vfs: &Arc<dyn Vfs>, dirs: &DataDirs, options: &RecoveryOptions) -> Result<()> {
-    let (staging, _) = install::prepare_staging(&**vfs, dirs, options.limits)?;
+    let (staging, _) = install::prepare_staging(&**vfs, dirs)?;
+    // What a snapshot holds was committed. A caller that replaces such a history sets it aside.
+    let newest = valid_snapshots(&**vfs, &dirs.snap_dir())?.pop().map_or(Zxid::ZERO, |it| it.zxid);
+    let logs = log::select_logs(&**vfs, &names::logs(&**vfs, &dirs.log_dir())?, newest).logs;
+    let cuts: Vec<_> = logs.into_iter().map(|it| (it.path, log::HEADER_LEN as u64)).collect();
+    report_kept(Zxid::ZERO, log::keep(&**vfs, &dirs.log_dir(), &cuts)?.into_iter().flatten());
     let snapshot = write_first_snapshot(vfs, &staging, options)?;
-    install::install(&**vfs, dirs, &snapshot, None, options.limits)
+    install::install(&**vfs, dirs, &snapshot, None)
+}
+
+fn report_kept(to: Zxid, copies: impl IntoIterator<Item = PathBuf>) {
+    for copy in copies {
+        info!("Truncating the log to {to}; what is cut off is kept in {}", copy.display());
+    }
 }
 
 /// The last zxid up to `to`, if a snapshot can be read from which the logs lead there without a hole.
@@ -76,15 +85,15 @@ fn reachable_end(
 ) -> Result<Option<Zxid>> {
     let snapshots = valid_snapshots(vfs, &dirs.snap_dir())?;
     for snapshot in snapshots.into_iter().rev().filter(|snapshot| snapshot.zxid <= to) {
-        if reads(vfs, &snapshot, options.limits) {
+        if reads(vfs, &snapshot) {
             return end_of_logs(vfs, &dirs.log_dir(), snapshot.zxid, to, options);
         }
     }
     Ok(None)
 }
 
-fn reads(vfs: &dyn Vfs, snapshot: &NamedFile, limits: Limits) -> bool {
-    SnapshotReader::open(vfs, &snapshot.path, limits).and_then(SnapshotReader::finish).is_ok()
+fn reads(vfs: &dyn Vfs, snapshot: &NamedFile) -> bool {
+    SnapshotReader::open(vfs, &snapshot.path).and_then(SnapshotReader::finish).is_ok()
 }
 
 fn end_of_logs(
@@ -95,7 +104,7 @@ fn end_of_logs(
     options: &RecoveryOptions,
 ) -> Result<Option<Zxid>> {
     let mut last = from;
-    let mut chain = LogChain::open(vfs, dir, from, options.limits)?;
+    let mut chain = LogChain::open(vfs, dir, from)?;
     // Such records would count again once the logs of the later epoch are gone.
     if chain.has_abandoned_records() {
         return Ok(None);

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use proptest::prelude::*;
 use proto::Zxid;
-use proto::jute::Limits;
 use storage::log::{LogReader, LogWriter};
 use storage::snapshot::SnapshotReader;
 use storage::vfs::{MemVfs, Vfs};
@@ -14,7 +13,7 @@ use crate::common::*;
 fn read_log(bytes: &[u8]) -> usize {
     let mem = MemVfs::new();
     mem.put("/log.1", bytes);
-    let Ok(mut reader) = LogReader::open(&mem, "/log.1".as_ref(), Limits::default()) else {
+    let Ok(mut reader) = LogReader::open(&mem, "/log.1".as_ref()) else {
         return 0;
     };
     let mut records = 0;
@@ -27,7 +26,7 @@ fn read_log(bytes: &[u8]) -> usize {
 fn read_snapshot(name: &str, bytes: &[u8]) -> bool {
     let mem = MemVfs::new();
     mem.put(name, bytes);
-    let reader = SnapshotReader::open(&mem, name.as_ref(), Limits::default());
+    let reader = SnapshotReader::open(&mem, name.as_ref());
     reader.and_then(SnapshotReader::finish).is_ok()
 }
 

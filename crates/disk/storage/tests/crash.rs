@@ -5,7 +5,6 @@ use std::io;
 use std::sync::Arc;
 
 use proto::Zxid;
-use proto::jute::Limits;
 use storage::log::{LogOptions, LogWriter, truncate};
 use storage::vfs::{Crash, Fault, MemVfs, Vfs};
 use storage::{Error, purge};
@@ -60,7 +59,7 @@ fn script_steps(
             write_snapshot(vfs, &dir, progress.acknowledged)?;
         }
     }
-    purge(&**vfs, &dirs(), 3, Limits::default())?;
+    purge(&**vfs, &dirs(), 3)?;
     append_some(&mut writer, progress, &[5, 1100]);
     commit(&mut writer, progress)
 }
@@ -246,7 +245,7 @@ fn a_truncation_is_never_a_hole_wherever_it_stops() {
             mem.stop_at(stop);
         }
         let dir = dirs().log_dir();
-        let result = truncate(&mem, &dir, &dir, Zxid(CUT), Limits::default());
+        let result = truncate(&mem, &dir, &dir, Zxid(CUT));
         (mem, progress, result.is_ok())
     };
     let calls = run(None).0.calls();

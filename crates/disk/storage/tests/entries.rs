@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use proto::Zxid;
-use proto::jute::Limits;
 use storage::log::{LogOptions, LogWriter};
 use storage::vfs::{OsVfs, Vfs};
 use storage::{DataDirs, EntriesError, RecoveryOptions, entries, purge};
@@ -86,7 +85,7 @@ fn what_was_purged_is_named_and_never_left_out() {
         assert!(matches!(got, Err(EntriesError::BeginningMissing { .. })), "{got:?}");
     };
     missing(13);
-    purge(&*vfs, &dirs(), 3, Limits::default()).unwrap();
+    purge(&*vfs, &dirs(), 3).unwrap();
     missing(14);
     missing(epoch + 6);
     assert_eq!(replay(&*vfs, &dirs(), epoch + 7, epoch + 20).unwrap().len(), 13);

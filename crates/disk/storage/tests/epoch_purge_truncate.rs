@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use proto::Zxid;
-use proto::jute::Limits;
 use storage::log::{LogWriter, truncate};
 use storage::vfs::{Crash, MemVfs, Vfs};
 use storage::{EpochError, EpochStore, Epochs, Error, purge};
@@ -147,8 +146,8 @@ fn purge_keeps_three_snapshots_and_the_logs_they_need() {
     mem.put("/data/version-2/snapshot.1d", b"cut short");
     mem.put("/data/version-2/snapshot.37", b"cut short");
     mem.put("/data/version-2/snapshot.notes", b"not ours");
-    assert!(matches!(purge(&*vfs, &dirs(), 2, Limits::default()), Err(Error::RetainCountTooSmall)));
-    let removed = purge(&*vfs, &dirs(), 3, Limits::default()).unwrap();
+    assert!(matches!(purge(&*vfs, &dirs(), 2), Err(Error::RetainCountTooSmall)));
+    let removed = purge(&*vfs, &dirs(), 3).unwrap();
     assert!(removed.iter().all(|file| file.failure.is_none()));
     assert!(removed[0].line(0).starts_with("Removing file: Jan 1, 1970, 12:00:0"));
     assert_eq!(
@@ -182,7 +181,7 @@ fn a_purge_that_stops_anywhere_leaves_the_whole_history() {
     let calls = {
         let (mem, vfs) = prepared();
         let before = mem.calls();
-        purge(&*vfs, &dirs(), 3, Limits::default()).unwrap();
+        purge(&*vfs, &dirs(), 3).unwrap();
         mem.calls() - before
     };
     assert!(calls > 5, "{calls}");
@@ -191,7 +190,7 @@ fn a_purge_that_stops_anywhere_leaves_the_whole_history() {
             let (mem, vfs) = prepared();
             mem.stop_at(mem.calls() + stop);
             // It may have reported what it could not remove, or have ended early.
-            let _ = purge(&*vfs, &dirs(), 3, Limits::default());
+            let _ = purge(&*vfs, &dirs(), 3);
             let after: Arc<dyn Vfs> = Arc::new(mem.crash(how));
             let last = load(&after).map(|(recovered, _)| recovered.last_zxid);
             assert!(matches!(last, Ok(Zxid(60))), "stopped at {stop}, {how:?}: {last:?}");
@@ -207,7 +206,7 @@ fn purge_does_not_count_a_snapshot_that_cannot_be_read() {
     let mut bytes = mem.read("/data/version-2/snapshot.14").unwrap();
     bytes[50] ^= 4;
     mem.put("/data/version-2/snapshot.14", &bytes);
-    purge(&*vfs, &dirs(), 3, Limits::default()).unwrap();
+    purge(&*vfs, &dirs(), 3).unwrap();
     assert!(names(&mem).contains(&"snapshot.a".to_owned()));
     assert!(!names(&mem).contains(&"snapshot.0".to_owned()));
     assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(40));
@@ -219,7 +218,7 @@ fn truncation_ends_the_history_and_drops_newer_snapshots() {
     history(&vfs, 30, 8);
     write_snapshots(&vfs, &[10, 18, 25]);
     let dir = dirs().snap_dir();
-    let done = truncate(&*vfs, &dirs().log_dir(), &dir, Zxid(19), Limits::default()).unwrap();
+    let done = truncate(&*vfs, &dirs().log_dir(), &dir, Zxid(19)).unwrap();
     assert!(done.cut.unwrap().0.ends_with("log.11"));
     let power_lost: Arc<dyn Vfs> = Arc::new(mem.crash(Crash::LoseUnsynced));
     let (recovered, seen) = load(&power_lost).unwrap();
@@ -232,13 +231,13 @@ fn truncation_ends_the_history_and_drops_newer_snapshots() {
 fn truncation_that_would_leave_nothing_to_start_from_is_refused() {
     let (mem, vfs) = mem();
     let (log_dir, dir) = (dirs().log_dir(), dirs().snap_dir());
-    let got = truncate(&*vfs, &log_dir, &dir, Zxid(5), Limits::default());
+    let got = truncate(&*vfs, &log_dir, &dir, Zxid(5));
     assert!(matches!(got, Err(Error::NothingToTruncate { .. })));
     history(&vfs, 10, 10);
     write_snapshot(&vfs, &dir, 10).unwrap();
     vfs.remove(&dir.join("snapshot.0")).unwrap();
     let before = names(&mem);
-    let got = truncate(&*vfs, &log_dir, &dir, Zxid(5), Limits::default());
+    let got = truncate(&*vfs, &log_dir, &dir, Zxid(5));
     assert!(matches!(got, Err(Error::NoSnapshotBelow { .. })));
     assert_eq!(names(&mem), before);
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{AclList, TxnRecord, Zxid};
 use storage::log::{LogReader, Tail};
 use storage::snapshot::{
@@ -117,7 +117,7 @@ fn snapshots_written_from_the_same_facts_have_the_same_bytes() {
 /// Reads a snapshot and writes it again; the file system it went to, and its bytes.
 fn rewritten(path: &Path, compression: Compression) -> (MemVfs, Vec<u8>) {
     let (mem, vfs) = mem();
-    let mut reader = SnapshotReader::open(&OsVfs, path, Limits::default()).unwrap();
+    let mut reader = SnapshotReader::open(&OsVfs, path).unwrap();
     let options = SnapshotOptions { compression, ..SnapshotOptions::default() };
     let (sessions, acls) = (reader.sessions().to_vec(), reader.acls().to_vec());
     let dir = dirs().snap_dir();
@@ -155,7 +155,7 @@ fn the_digest_of_an_old_release_is_hex_text() {
     let file = writer.finish(&tail).unwrap();
     let bytes = mem.read(&file.path).unwrap();
     assert!(bytes.windows(20).any(|window| window == b"\0\0\0\x10fffffffffffffffe"));
-    let reader = SnapshotReader::open(&mem, &file.path, Limits::default()).unwrap();
+    let reader = SnapshotReader::open(&mem, &file.path).unwrap();
     assert_eq!(reader.finish().unwrap(), tail);
 }
 
@@ -179,7 +179,7 @@ fn a_new_directory_gets_the_snapshot_0_that_java_writes() {
 fn logs_hold_the_transactions_that_java_reads_and_encode_to_the_same_bytes() {
     for variant in ["plain", "digest-off", "bare"] {
         let path = golden(variant).join("log.1");
-        let mut reader = LogReader::open(&OsVfs, &path, Limits::default()).unwrap();
+        let mut reader = LogReader::open(&OsVfs, &path).unwrap();
         let mut lines = Vec::new();
         while let Some(record) = reader.next().unwrap() {
             let decoded = TxnRecord::decode(&mut Reader::new(record.txn)).unwrap();

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use proto::Zxid;
-use proto::jute::Limits;
 use storage::snapshot::{Compression, SnapshotOptions, TransferError, send_snapshot};
 use storage::vfs::{MemVfs, OsVfs, Vfs};
 use storage::{Error, Incoming, RecoveryOptions};
@@ -25,7 +24,7 @@ fn golden(variant: &str) -> PathBuf {
 
 fn sent(vfs: &dyn Vfs, dir: &Path) -> (Vec<u8>, Result<u64, TransferError>) {
     let mut out = Vec::new();
-    let result = send_snapshot(vfs, dir, ZXID, Limits::default(), &mut out);
+    let result = send_snapshot(vfs, dir, ZXID, &mut out);
     (out, result)
 }
 
@@ -155,6 +154,8 @@ fn what_is_no_tree_is_refused_by_name() {
     assert!(refused(&[&no_tables[..], end].concat()).contains("it has no nodes"));
     let node = [&b"\0\0\0\x02/a"[..], &[0; 4 + 68]].concat();
     assert!(refused(&[&no_tables[..], &node].concat()).contains("the root is not its first node"));
+    let negative = refused(&[&no_tables[..], b"\xff\0\0\0"].concat());
+    assert!(negative.contains("a node's path has length -16777216"), "{negative}");
     let huge = refused(&[&no_tables[..], b"\x7f\0\0\0"].concat());
-    assert!(huge.contains("a node's path has length 2130706432, the limit is"), "{huge}");
+    assert!(huge.contains("the connection broke"), "{huge}");
 }

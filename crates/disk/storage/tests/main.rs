@@ -6,6 +6,8 @@ mod crash;
 mod entries;
 mod epoch_purge_truncate;
 mod golden;
+mod kept_cuts;
+mod large_records;
 mod learner_stream;
 mod repeated_transactions;
 mod replacing;

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use proto::Zxid;
-use proto::jute::Limits;
 use storage::log::LogWriter;
 use storage::vfs::{Crash, MemVfs, Vfs};
 use storage::{Error, Note, RecoveryError, RecoveryOptions, entries, remove_before, truncate};
@@ -96,7 +95,7 @@ fn a_log_of_repeats_does_not_hide_the_end_of_an_earlier_one() {
     for logs in LOGS_OF_REPEATS {
         let vfs = directory(4, logs);
         assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(7), "{logs:?}");
-        remove_before(&*vfs, &dirs(), Zxid(4), Limits::default()).unwrap();
+        remove_before(&*vfs, &dirs(), Zxid(4)).unwrap();
         assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(7), "{logs:?} after a purge");
         truncate(&vfs, &dirs(), Zxid(5), &RecoveryOptions::default()).unwrap();
         assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(5), "{logs:?} after a truncation");
@@ -274,7 +273,7 @@ fn a_misnamed_log_is_read_only_if_it_shares_a_record() {
     put_log_named(&files, 2, &[own(EPOCH_2 + 1)]);
     put_log_named(&files, 3, &[]);
     put_log(&files, &[own(4)]);
-    remove_before(&*vfs, &dirs(), Zxid(4), Limits::default()).unwrap();
+    remove_before(&*vfs, &dirs(), Zxid(4)).unwrap();
     let (recovered, _) = load(&vfs).unwrap();
     assert_eq!(recovered.last_zxid, Zxid(7));
     let path = dirs().log_dir().join("log.2");
@@ -466,7 +465,7 @@ fn a_follower_gets_no_abandoned_record_wherever_it_begins() {
 #[test]
 fn a_purge_keeps_the_log_that_links_another() {
     let vfs = directory(4, &[&[1, 2, 4, 5], &[2, 5, 6], &[3, 4]]);
-    remove_before(&*vfs, &dirs(), Zxid(4), Limits::default()).unwrap();
+    remove_before(&*vfs, &dirs(), Zxid(4)).unwrap();
     assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid(6));
 }
 

@@ -204,7 +204,10 @@ fn real_files_are_replaced_cut_and_set_aside() {
         vfs.list(&dir).unwrap().into_iter().map(|file| file.name).collect()
     };
     assert_eq!(names(real.snap_dir()), ["set-aside", "set-aside.old", "snapshot.0"]);
-    assert_eq!(names(real.log_dir()), ["set-aside", "set-aside.old"]);
+    assert_eq!(
+        names(real.log_dir()),
+        ["oxkeeper.cut-1-log.30000000f-at-16", "set-aside", "set-aside.old"]
+    );
 }
 
 #[test]
@@ -227,7 +230,7 @@ fn a_tree_of_many_writes_comes_back_from_a_real_disk_as_it_was_sent() {
     incoming.unwrap().install().unwrap();
 
     let mut back = Vec::new();
-    send_snapshot(&*vfs, &real.snap_dir(), zxid, options.limits, &mut back).unwrap();
+    send_snapshot(&*vfs, &real.snap_dir(), zxid, &mut back).unwrap();
     assert!(back == sent, "{} bytes were sent, {} others came back", sent.len(), back.len());
 }
 

@@ -5,7 +5,6 @@
 use std::sync::Arc;
 
 use proto::Zxid;
-use proto::jute::Limits;
 use storage::log::{LogReader, LogWriter, Tail};
 use storage::vfs::{Crash, MemVfs, Vfs};
 use storage::{Error, Note, RecoveryError};
@@ -34,7 +33,7 @@ fn written(marked: bool) -> (MemVfs, Vec<u8>, Vec<u64>) {
         mem.put(LOG, &as_java(&mem.read(LOG).unwrap()));
     }
     let mut offsets = Vec::new();
-    let mut reader = LogReader::open(&mem, LOG.as_ref(), Limits::default()).unwrap();
+    let mut reader = LogReader::open(&mem, LOG.as_ref()).unwrap();
     while let Some(record) = reader.next().unwrap() {
         offsets.push(record.offset);
     }
@@ -46,7 +45,7 @@ fn written(marked: bool) -> (MemVfs, Vec<u8>, Vec<u64>) {
 fn as_java(log: &[u8]) -> Vec<u8> {
     let (mem, _) = mem();
     mem.put(LOG, log);
-    let mut reader = LogReader::open(&mem, LOG.as_ref(), Limits::default()).unwrap();
+    let mut reader = LogReader::open(&mem, LOG.as_ref()).unwrap();
     let mut out = b"ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0".to_vec();
     while let Some(record) = reader.next().unwrap() {
         out.extend(u64::from(simd_adler32::adler32(&record.txn)).to_be_bytes());
@@ -206,7 +205,7 @@ fn a_bad_record_in_a_log_that_is_not_the_last_is_damage() {
         }
     }
     let log = mem.read(LOG).unwrap();
-    let mut reader = LogReader::open(&mem, LOG.as_ref(), Limits::default()).unwrap();
+    let mut reader = LogReader::open(&mem, LOG.as_ref()).unwrap();
     (0..2).for_each(|_| assert!(reader.next().unwrap().is_some()));
     let end = reader.offset() as usize;
     // Inside a record, at the end of one, inside the header, nothing at all.
@@ -263,7 +262,7 @@ fn a_record_inside_a_clients_data_is_not_taken_for_one() {
     writer.append(Zxid(2), &txn_bytes(2, &forged[16..])).unwrap();
     writer.commit().unwrap();
     let log = mem.read(LOG).unwrap();
-    let mut reader = LogReader::open(&mem, LOG.as_ref(), Limits::default()).unwrap();
+    let mut reader = LogReader::open(&mem, LOG.as_ref()).unwrap();
     while reader.next().unwrap().is_some() {}
     let end = reader.offset() as usize;
     assert!(matches!(reader.tail(), Some(Tail::Clean { .. })));
@@ -273,20 +272,6 @@ fn a_record_inside_a_clients_data_is_not_taken_for_one() {
     let Outcome::Restored(zxids, _) = recover_with(&mem, &torn) else { panic!() };
     assert_eq!(zxids, [1]);
     assert!(end > 2048);
-}
-
-#[test]
-fn a_record_above_the_limit_is_refused() {
-    let (_, vfs) = mem();
-    load(&vfs).unwrap();
-    let mut writer = LogWriter::open(Arc::clone(&vfs), &dirs().log_dir(), SMALL_LOG);
-    append(&mut writer, 1, 5000);
-    append(&mut writer, 2, 5);
-    writer.commit().unwrap();
-    let limits = Limits { max_buffer_bytes: 1000, extra_bytes: 1024 };
-    let options = storage::RecoveryOptions { limits, ..storage::RecoveryOptions::default() };
-    let error = load_with(&vfs, &options).unwrap_err();
-    assert!(matches!(error, RecoveryError::Storage(Error::DamagedLog { offset: 16, .. })));
 }
 
 #[test]

@@ -16,7 +16,6 @@ use tokio::time::timeout;
 
 use crate::error::{Error, Result};
 use crate::manifest::Range;
-use crate::source::LIMITS;
 
 /// After this silence a server counts as down, so that a backup fails over soon.
 const STALL_TIMEOUT: Duration = Duration::from_secs(5);
@@ -235,6 +234,8 @@ impl LogStream {
     }
 }
 
+const FRAME_STEP_BYTES: usize = 1 << 20;
+
 /// A body of frames, each with its length in front.
 struct Frames {
     body: Body,
@@ -249,11 +250,13 @@ impl Frames {
         let mut length = [0; 4];
         self.body.take_exactly(&mut length)?;
         let length = u32::from_be_bytes(length) as usize;
-        if length > LIMITS.record_max_bytes() {
-            return Err(AdminError::malformed(self.body.response.url(), &"a frame is too long"));
+        // Memory grows with what comes, not with what is announced.
+        self.frame.clear();
+        while self.frame.len() < length {
+            let at = self.frame.len();
+            self.frame.resize(length.min(at + FRAME_STEP_BYTES), 0);
+            self.body.take_exactly(&mut self.frame[at..])?;
         }
-        self.frame.resize(length, 0);
-        self.body.take_exactly(&mut self.frame)?;
         Ok(Some(&self.frame))
     }
 }

@@ -27,6 +27,9 @@ use super::tls::QuorumTls;
 use super::tracker::Tracker;
 use super::transfer::Transfer;
 
+/// A leader sends what the ensemble has accepted, perhaps under a higher `jute.maxbuffer`. A learner
+/// that refused it could never catch up. Memory grows only with the bytes that arrive.
+const LEADER_LIMITS: Limits = Limits::NONE;
 /// The approximate overhead of a packet.
 const PACKET_BYTES: usize = 64;
 
@@ -96,8 +99,6 @@ pub struct LeaderLinkSettings {
     pub waiting_max_bytes: usize,
     /// How many recent packets per direction are logged when the connection ends.
     pub tracked_packets_max: usize,
-    /// `jute.maxbuffer`.
-    pub limits: Limits,
 }
 
 impl LeaderLinkSettings {
@@ -116,7 +117,6 @@ impl LeaderLinkSettings {
             reactor: None,
             waiting_max_bytes: 256 << 20,
             tracked_packets_max: 0,
-            limits: Limits::default(),
         }
     }
 }
@@ -256,7 +256,7 @@ fn run(context: &Arc<LinkContext>, sink: &dyn HistorySink) -> Result<Infallible,
     if context.shutdown.is_triggered() {
         return Err(STOPPED.to_owned());
     }
-    let mut inbound = Inbound::new(reading, packet_max_bytes(context.settings.limits));
+    let mut inbound = Inbound::new(reading, packet_max_bytes(LEADER_LIMITS));
     authenticate(context, &address.host, &mut inbound, &mut writing)?;
     context.emit(LeaderEvent::Connected(address));
     let writer = context.clone();
@@ -398,7 +398,7 @@ fn take_packets(
     inbound: &mut Inbound<Reader>,
     packets: &mut Vec<FromLeader>,
 ) -> Result<Option<Zxid>, Error> {
-    while let Some(packet) = inbound.next_packet(context.settings.limits)? {
+    while let Some(packet) = inbound.next_packet(LEADER_LIMITS)? {
         context.tracker.received(packet.kind);
         packets.push(FromLeader::from_packet(packet)?);
         if let Some(FromLeader::Snap { zxid }) = packets.last() {

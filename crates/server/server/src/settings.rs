@@ -164,7 +164,6 @@ pub(crate) fn tree(config: &Config, hash_seed: u64) -> Options {
 /// The files of a server in `dirs`.
 pub(crate) fn files(
     config: &Config,
-    limits: Limits,
     vfs: Arc<dyn Vfs>,
     dirs: DataDirs,
     seed: u64,
@@ -173,7 +172,7 @@ pub(crate) fn files(
     Files {
         vfs,
         dirs,
-        recovery: recovery(config, limits),
+        recovery: recovery(config),
         log: log(config),
         tree: tree(config, seed),
         replay_limits: replays(config),
@@ -182,12 +181,7 @@ pub(crate) fn files(
 }
 
 pub(crate) fn history(config: &Config, vfs: Arc<dyn Vfs>) -> History {
-    let files = LogFiles::new(
-        vfs,
-        data_dirs(config),
-        limits(config),
-        config.ensemble.tuning.initial_zxid_counter,
-    );
+    let files = LogFiles::new(vfs, data_dirs(config), config.ensemble.tuning.initial_zxid_counter);
     History::new(files, recent_history_bytes(memory_limit(config)), config.extensions.watch_replay)
 }
 
@@ -237,9 +231,8 @@ pub(crate) fn limits(config: &Config) -> Limits {
     }
 }
 
-fn recovery(config: &Config, limits: Limits) -> RecoveryOptions {
+fn recovery(config: &Config) -> RecoveryOptions {
     RecoveryOptions {
-        limits,
         trust_empty: config.storage.trust_empty_snapshot,
         db_autocreate: config.storage.autocreate_database,
         snapshot: snapshot(config),

@@ -254,7 +254,7 @@ fn apply(model: &mut Model, write: Write, zxid: Zxid) {
 pub(crate) fn read(data_dir: &Path) -> Result<Model> {
     let snapshot = storage::snapshots(&OsVfs, &data_dir.join("version-2"))?.pop();
     let snapshot = snapshot.ok_or("the restored directory has no snapshot")?;
-    let mut reader = SnapshotReader::open(&OsVfs, &snapshot.path, proto::jute::Limits::default())?;
+    let mut reader = SnapshotReader::open(&OsVfs, &snapshot.path)?;
     let acls: BTreeMap<_, _> =
         reader.acls().iter().cloned().chain([(-1, AclList::open())]).collect();
     let mut model = Model::new();

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use ops::subtree::path::{is_within, relative, walk_order};
 use ops::subtree::{self, Kind, Record};
-use proto::jute::Limits;
 use storage::snapshot::{SnapshotNode, SnapshotReader};
 use storage::vfs::OsVfs;
 
@@ -16,7 +15,7 @@ use crate::shell::failure::Failure;
 /// of the root's.
 pub(crate) fn records(file: &Path, root: &str) -> Result<Vec<Record>, Failure> {
     let unreadable = |error: storage::Error| Failure::new(error.to_string());
-    let mut reader = SnapshotReader::open(&OsVfs, file, Limits::default()).map_err(unreadable)?;
+    let mut reader = SnapshotReader::open(&OsVfs, file).map_err(unreadable)?;
     let acls = reader.acls().to_vec();
     let mut records = Vec::new();
     let mut children: HashMap<String, i32> = HashMap::new();

@@ -1,20 +1,17 @@
 //! The system properties that the offline tools read.
 
 use config::{Config, SystemProperties};
-use proto::jute::Limits;
 
 /// What `-D` properties change about the tools.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Settings {
-    /// `jute.maxbuffer` and its slack: a longer record is taken for damage.
-    pub limits: Limits,
     /// `zookeeper.preAllocSize`: a repaired log grows in steps of this size.
     pub preallocate_bytes: u64,
 }
 
 impl Default for Settings {
     fn default() -> Self {
-        Settings { limits: Limits::default(), preallocate_bytes: 64 << 20 }
+        Settings { preallocate_bytes: 64 << 20 }
     }
 }
 
@@ -26,10 +23,6 @@ impl Settings {
         let Ok(config) = Config::default_embedded("", &properties) else {
             return Settings::default();
         };
-        let limits = Limits {
-            max_buffer_bytes: config.limits.jute_max_buffer_bytes as usize,
-            extra_bytes: config.limits.jute_extra_bytes as usize,
-        };
-        Settings { limits, preallocate_bytes: config.storage.preallocate_bytes }
+        Settings { preallocate_bytes: config.storage.preallocate_bytes }
     }
 }

@@ -14,31 +14,29 @@ const HEAD_LEN: usize = 41;
 
 /// Runs the tool with its arguments and returns its exit code. The end of the file is an error, as in
 /// Java: traces end with the server that wrote them.
-pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
+pub fn run(words: &[String], _: Settings, console: &mut Console<'_>) -> u8 {
     let result = match words {
-        [file] => print(file, settings, console),
+        [file] => print(file, console),
         _ => Err(Failure::invocation("USAGE: TraceFormatter trace_file")),
     };
     finish(result, console)
 }
 
-fn print(file: &str, settings: Settings, console: &mut Console<'_>) -> Result<(), Failure> {
+fn print(file: &str, console: &mut Console<'_>) -> Result<(), Failure> {
     let refuse = |error| Failure::runtime(format!("{file} cannot be read: {error}"));
-    let end = |_| Failure::runtime(format!("{file}: unexpected end of file"));
+    let end = || Failure::runtime(format!("{file}: unexpected end of file"));
     let mut input = BufReader::new(File::open(file).map_err(refuse)?);
     let dates = DateFormatter::system();
     while !console.is_closed() {
         let mut head = [0; HEAD_LEN];
-        input.read_exact(&mut head).map_err(end)?;
+        input.read_exact(&mut head).map_err(|_| end())?;
         let head = Head::decode(&head).map_err(|error| Failure::runtime(error.to_string()))?;
-        let length = usize::try_from(head.len)
-            .ok()
-            .filter(|length| *length <= settings.limits.record_max_bytes())
-            .ok_or_else(|| {
-                Failure::runtime(format!("{file} has a record of {} bytes", head.len))
-            })?;
-        let mut body = vec![0; length];
-        input.read_exact(&mut body).map_err(end)?;
+        let length = u64::try_from(head.len)
+            .map_err(|_| Failure::runtime(format!("{file} has a record of {} bytes", head.len)))?;
+        let mut body = Vec::new();
+        if input.by_ref().take(length).read_to_end(&mut body).map_err(refuse)? as u64 != length {
+            return Err(end());
+        }
         let path = head.path(&body).map_err(|error| Failure::runtime(error.to_string()))?;
         console.line(format_args!(
             "{}: {} id=0x{:x} cxid={} op={} zxid=0x{:x} txnType={} len={} path={path}",

@@ -8,7 +8,7 @@ use std::error::Error;
 use std::path::Path;
 
 use config::Config;
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{AclList, Txn, TxnRecord, Zxid};
 use rbac::{Document, Mode, NODE};
 use storage::DataDirs;
@@ -41,18 +41,14 @@ struct Node {
 pub(super) fn read(config: &Config) -> Result<Access, Box<dyn Error>> {
     let dirs =
         DataDirs { data_dir: config.data_dir.clone(), data_log_dir: config.data_log_dir.clone() };
-    let limits = Limits {
-        max_buffer_bytes: config.limits.jute_max_buffer_bytes as usize,
-        extra_bytes: config.limits.jute_extra_bytes as usize,
-    };
     if !dirs.snap_dir().try_exists()? && !dirs.log_dir().try_exists()? {
         return Ok(Access::default());
     }
-    let (after, mut tree) = newest_snapshot(&dirs, limits)?;
-    let mut logs = LogChain::open(&OsVfs, &dirs.log_dir(), after, limits)?;
+    let (after, mut tree) = newest_snapshot(&dirs)?;
+    let mut logs = LogChain::open(&OsVfs, &dirs.log_dir(), after)?;
     while let Some((_, record)) = logs.next()? {
         if record.zxid > after {
-            tree.apply(&TxnRecord::decode(&mut Reader::with_limits(record.txn, limits))?.txn);
+            tree.apply(&TxnRecord::decode(&mut Reader::new(record.txn))?.txn);
         }
     }
     Ok(Access {
@@ -62,10 +58,10 @@ pub(super) fn read(config: &Config) -> Result<Access, Box<dyn Error>> {
 }
 
 /// As at a server's start, an unfinished or damaged snapshot gives way to the one before it.
-fn newest_snapshot(dirs: &DataDirs, limits: Limits) -> storage::Result<(Zxid, Excerpt)> {
+fn newest_snapshot(dirs: &DataDirs) -> storage::Result<(Zxid, Excerpt)> {
     let mut failure = None;
     for file in storage::snapshots(&OsVfs, &dirs.snap_dir())?.iter().rev() {
-        match Excerpt::of_snapshot(&file.path, limits) {
+        match Excerpt::of_snapshot(&file.path) {
             Ok(tree) => return Ok((file.zxid, tree)),
             Err(error) => failure = Some(error),
         }
@@ -85,8 +81,8 @@ fn has_stored_password(acl: &AclList) -> bool {
 }
 
 impl Excerpt {
-    fn of_snapshot(path: &Path, limits: Limits) -> storage::Result<Self> {
-        let mut snapshot = SnapshotReader::open(&OsVfs, path, limits)?;
+    fn of_snapshot(path: &Path) -> storage::Result<Self> {
+        let mut snapshot = SnapshotReader::open(&OsVfs, path)?;
         let mut found = Excerpt::default();
         let with_password = snapshot.acls().iter().filter(|(_, acl)| has_stored_password(acl));
         let password_keys: BTreeSet<_> = with_password.map(|(key, _)| *key).collect();

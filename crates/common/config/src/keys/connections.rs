@@ -11,14 +11,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("1048575", "bytes"),
         Int,
         STANDALONE,
-        "Largest packet accepted, on the wire and in the log",
+        "Largest request accepted; stored records may be larger",
     ),
     prop!(
         "jute.maxbuffer.extrasize",
         ("jute.maxbuffer", "bytes"),
         Int,
         STANDALONE,
-        "Added to jute.maxbuffer when records are read back; at least 1024"
+        "Added to jute.maxbuffer for transactions and forwarded requests; at least 1024"
     ),
     prop!(
         "globalOutstandingLimit",

@@ -88,8 +88,7 @@ impl Peer {
     /// Decodes a proposal, so that a transaction that cannot be applied is detected before it is
     /// logged.
     fn read_txn(&mut self, txn: &ProposedTxn) -> Result<(), TxnError> {
-        let mut reader = Reader::with_limits(&txn.record, self.settings.limits);
-        let record = TxnRecord::decode(&mut reader)?;
+        let record = TxnRecord::decode(&mut Reader::new(&txn.record))?;
         // A packet may arrive after its role has ended.
         if let Role::Learning(learning) = &mut self.ensemble_mut().role {
             learning.receive(record);

@@ -16,7 +16,10 @@ pub enum Error {
         missing: usize,
     },
     /// A string or buffer length that is negative or above the limit.
-    #[error("unreasonable length {length} at byte {offset}, the limit is {max} (jute.maxbuffer)")]
+    #[error(
+        "unreasonable length {length} at byte {offset}{}",
+        if *length < 0 { String::new() } else { format!(", the limit is {max} (jute.maxbuffer)") }
+    )]
     UnreasonableLength {
         /// The offset of the length field.
         offset: usize,
@@ -39,6 +42,9 @@ pub struct Limits {
 impl Limits {
     /// Java's default of `jute.maxbuffer`: 0xfffff.
     pub const DEFAULT_MAX_BUFFER_BYTES: usize = 0xf_ffff;
+
+    /// Only the encoding's own limit. For what a server has accepted before, under any setting.
+    pub const NONE: Limits = Limits { max_buffer_bytes: i32::MAX as usize, extra_bytes: 0 };
 
     /// The limits for a `jute.maxbuffer`, with Java's default slack (the same again, at least 1024).
     pub fn new(max_buffer_bytes: usize) -> Self {
@@ -66,10 +72,10 @@ pub struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// A reader with the default limits.
+    /// A reader that only `bytes` bound. Stored records are read so: no setting makes one unreadable.
     #[inline]
     pub fn new(bytes: &'a [u8]) -> Self {
-        Self::with_limits(bytes, Limits::default())
+        Self::with_limits(bytes, Limits::NONE)
     }
 
     /// A reader that refuses strings and buffers above `limits`.

@@ -35,7 +35,7 @@ impl Forwarding {
 
     /// Reads the message from what was received so far.
     pub fn decode(received: &[u8]) -> Result<Decoded<Self>, Error> {
-        let mut r = Reader::new(received);
+        let mut r = Reader::with_limits(received, jute::Limits::default());
         match read(&mut r) {
             Err(jute::Error::UnexpectedEnd { .. }) => Ok(Decoded::Incomplete),
             message => Ok(Decoded::Whole { value: message?, bytes: r.position() }),

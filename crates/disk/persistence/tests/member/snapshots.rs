@@ -51,7 +51,7 @@ fn replaced_files_stay_while_they_are_among_the_retained_snapshots() {
     disk.execute(StorageCommand::ConfirmCopy).unwrap();
     let files = files(&vfs);
     for counter in 11..=12 {
-        storage::purge(&vfs, &files.dirs, 3, files.recovery.limits).unwrap();
+        storage::purge(&vfs, &files.dirs, 3).unwrap();
         assert!(vfs.read(REPLACED_LOG).is_ok(), "{counter}");
         let zxid = Zxid::new(1, counter);
         disk.append(zxid, &error_txn(zxid)).unwrap();
@@ -60,7 +60,7 @@ fn replaced_files_stay_while_they_are_among_the_retained_snapshots() {
     }
     storage::purge_replaced(&vfs, &files.dirs, 3, 1).unwrap();
     assert!(vfs.read(REPLACED_LOG).is_ok());
-    storage::purge(&vfs, &files.dirs, 3, files.recovery.limits).unwrap();
+    storage::purge(&vfs, &files.dirs, 3).unwrap();
     assert!(vfs.read(REPLACED_LOG).is_err());
     assert_eq!(start(&vfs).1.copy_of, None);
 }
@@ -80,7 +80,7 @@ fn a_purge_does_not_disturb_an_interrupted_installation() {
         vfs.stop_at(vfs.calls() + call);
         let is_done = disk.execute(install).is_ok();
         let vfs = vfs.crash(Crash::KeepAll);
-        storage::purge(&vfs, &files(&vfs).dirs, 3, files(&vfs).recovery.limits).unwrap();
+        storage::purge(&vfs, &files(&vfs).dirs, 3).unwrap();
         assert_eq!(start(&vfs).1.integrity, Integrity::Intact, "call {call}");
         if is_done {
             let kept = storage::snapshots(&vfs, "/data/version-2/set-aside.replaced".as_ref());

@@ -2,7 +2,6 @@ use std::collections::{BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
 use proto::Zxid;
-use proto::jute::Limits;
 
 use super::reader::{LogReader, LogRecord, Tail};
 use super::repeats::Repeats;
@@ -29,7 +28,6 @@ pub struct TornTail {
 #[derive(Debug)]
 pub struct LogChain<'a> {
     vfs: &'a dyn Vfs,
-    limits: Limits,
     files: VecDeque<NamedFile>,
     strays: Vec<NamedFile>,
     abandoned: BTreeSet<Zxid>,
@@ -45,11 +43,11 @@ pub struct LogChain<'a> {
 impl<'a> LogChain<'a> {
     /// Starts with the log that may hold the record after `after`. Records up to `after` come as
     /// well.
-    pub fn open(vfs: &'a dyn Vfs, dir: &Path, after: Zxid, limits: Limits) -> Result<Self> {
+    pub fn open(vfs: &'a dyn Vfs, dir: &Path, after: Zxid) -> Result<Self> {
         let mut files: VecDeque<_> = names::logs(vfs, dir)?.into();
         let mut unfinished = Vec::new();
         while let Some(last) = files.back() {
-            match LogReader::open(vfs, &last.path, limits) {
+            match LogReader::open(vfs, &last.path) {
                 Err(Error::ShortHeader { path }) => unfinished.push(path),
                 Err(error) => return Err(error),
                 Ok(_) => break,
@@ -57,11 +55,10 @@ impl<'a> LogChain<'a> {
             files.pop_back();
         }
         let Selection { logs, strays, abandoned, .. } =
-            select_logs(vfs, files.make_contiguous(), after, limits);
-        let repeats = Repeats::new(vfs, after, limits);
+            select_logs(vfs, files.make_contiguous(), after);
+        let repeats = Repeats::new(vfs, after);
         Ok(LogChain {
             vfs,
-            limits,
             files: logs.into(),
             strays,
             abandoned,
@@ -91,7 +88,7 @@ impl<'a> LogChain<'a> {
             let Some(file) = self.files.pop_front() else { return Ok(None) };
             let mut reader = self.open_file(&file)?;
             reader.is_copy = self.is_copy;
-            reader.set_next_log(self.vfs, self.files.front(), self.limits);
+            reader.set_next_log(self.vfs, self.files.front());
             self.reader = Some(reader);
         }
         // Just seen to be there.
@@ -153,7 +150,7 @@ impl<'a> LogChain<'a> {
     }
 
     fn open_file(&self, file: &NamedFile) -> Result<LogReader> {
-        LogReader::open(self.vfs, &file.path, self.limits).map_err(|error| match error {
+        LogReader::open(self.vfs, &file.path).map_err(|error| match error {
             Error::ShortHeader { path } => {
                 let reason = "it ends inside its header, but later logs exist".to_owned();
                 Error::DamagedLog { path, offset: 0, reason }

@@ -25,7 +25,7 @@ const DBID_JAVA: i64 = 0;
 pub(super) const FRAME_HEAD: usize = 12;
 /// Bytes of a record that are not payload.
 pub(super) const FRAME_OVERHEAD: usize = FRAME_HEAD + 1;
-const END_OF_RECORD: u8 = b'B';
+pub(super) const END_OF_RECORD: u8 = b'B';
 pub(super) const MARK_LEN: usize = 4;
 /// A mark that does not know where its batch starts.
 const MARK_UNKNOWN: u32 = u32::MAX;
@@ -95,10 +95,10 @@ impl Head {
         Head { checksum, length: i32::from_be_bytes(length) }
     }
 
-    /// The length of the whole record if its payload may be that long.
-    pub(super) fn frame_len(self, payload_max: usize) -> Option<usize> {
+    /// The length of the whole record, unless it is zero or negative.
+    pub(super) fn frame_len(self) -> Option<usize> {
         let length = usize::try_from(self.length).ok()?;
-        (1..=payload_max).contains(&length).then_some(length + FRAME_OVERHEAD)
+        (length > 0).then_some(length + FRAME_OVERHEAD)
     }
 }
 
@@ -110,11 +110,6 @@ pub(super) fn payload(frame: &[u8]) -> Option<&[u8]> {
         && u64::from(adler32(&payload)) == Head::parse(head).checksum
         && payload.len() >= proto::TxnHeader::LEN;
     intact.then_some(payload)
-}
-
-/// Whether a record's last byte is there.
-pub(super) fn has_end(frame: &[u8]) -> bool {
-    frame.last() == Some(&END_OF_RECORD)
 }
 
 /// The payload's mark, as the distance to the start of the batch.
@@ -133,13 +128,13 @@ pub(super) fn zxid_in(payload: &[u8]) -> proto::Zxid {
     proto::Zxid(i64::from_be_bytes(zxid))
 }
 
-/// Whether flipping one bit of the payload or of the stored checksum makes the two agree.
+/// Whether flipping one bit of `part` or of the stored checksum makes the two checksums agree. `part`
+/// begins `to_end` bytes before the end of the payload.
 ///
 /// Adler-32 keeps two sums: flipping bit k of byte i changes the first by 2^k and the second by
 /// 2^k * (length - i), so the difference of both sums names the byte.
-pub(super) fn one_bit_off(stored: u64, payload: &[u8]) -> bool {
+pub(super) fn one_bit_off(stored: u64, computed: u32, part: &[u8], to_end: u64) -> bool {
     const BASE: i64 = 65521;
-    let computed = adler32(&payload);
     if (stored ^ u64::from(computed)).count_ones() == 1 {
         return true;
     }
@@ -150,9 +145,9 @@ pub(super) fn one_bit_off(stored: u64, payload: &[u8]) -> bool {
     let step = |bit: u8, sign: i64| {
         let change = sign << bit;
         (da - change).rem_euclid(BASE) == 0
-            && payload.iter().enumerate().any(|(i, byte)| {
+            && part.iter().enumerate().any(|(i, byte)| {
                 let is_set = byte >> bit & 1 == 1;
-                let weight = (payload.len() - i) as i64 % BASE;
+                let weight = (to_end - i as u64) as i64 % BASE;
                 is_set == (sign > 0) && (db - change * weight).rem_euclid(BASE) == 0
             })
     };
@@ -179,6 +174,11 @@ mod tests {
     fn every_single_flip_is_recognised_as_one() {
         let data: Vec<u8> = (0..600_u32).map(|i| (i * i % 251) as u8).collect();
         let stored = u64::from(adler32(&&data[..]));
+        let one_bit_off = |stored, payload: &[u8]| {
+            let (first, second) = payload.split_at(250);
+            one_bit_off(stored, adler32(&payload), first, 600)
+                || one_bit_off(stored, adler32(&payload), second, 350)
+        };
         for bit in (0..data.len() * 8).step_by(7) {
             let mut flipped = data.clone();
             flipped[bit / 8] ^= 1 << (bit % 8);

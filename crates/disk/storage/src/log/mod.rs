@@ -2,10 +2,12 @@
 
 mod chain;
 mod format;
+mod kept;
 mod reader;
 mod repeats;
 mod selection;
 mod sort;
+mod stored;
 mod tail;
 mod truncate;
 mod writer;
@@ -17,5 +19,7 @@ pub use truncate::{Truncated, truncate};
 pub use writer::{CommitStats, LogOptions, LogWriter};
 
 pub(crate) use format::HEADER_LEN;
+pub(crate) use kept::keep;
 pub(crate) use sort::sort;
-pub(crate) use truncate::{cut, sync};
+pub(crate) use tail::data_end;
+pub(crate) use truncate::{cut, keep_beyond, sync};

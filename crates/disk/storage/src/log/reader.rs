@@ -2,13 +2,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use proto::Zxid;
-use proto::jute::Limits;
 
-use super::format::{self, FRAME_HEAD, HEADER_LEN, Head, HeaderKind, MARK_LEN};
+use super::format::{self, FRAME_HEAD, HEADER_LEN, Head, HeaderKind};
+use super::stored::StoredFrame;
 use super::tail;
 use crate::names::NamedFile;
 use crate::vfs::{OpenMode, Vfs, VfsFile, read_full};
-use crate::{Error, Result};
+use crate::{Error, Result, UNCHECKED_MAX_BYTES};
 
 /// How much is read at once.
 const CHUNK: usize = 256 << 10;
@@ -46,7 +46,7 @@ pub enum Tail {
     },
 }
 
-/// Reads one transaction log from its start, in memory bounded by the record limit.
+/// Reads one transaction log from its start, in memory bounded by its largest sound record.
 ///
 /// A file that holds something no crash explains ends in [`Error::DamagedLog`], never in a
 /// silently shorter history.
@@ -62,7 +62,6 @@ pub struct LogReader {
     /// The length of the record there, once it is known to be intact; else 0.
     frame_len: usize,
     marked: bool,
-    payload_max: usize,
     last_zxid: Zxid,
     tail: Option<Tail>,
     /// See [`super::LogChain::set_is_copy`].
@@ -73,7 +72,7 @@ pub struct LogReader {
 
 impl LogReader {
     /// Opens a log and checks its header. [`Error::ShortHeader`] when its creation was cut short.
-    pub fn open(vfs: &dyn Vfs, path: &Path, limits: Limits) -> Result<Self> {
+    pub fn open(vfs: &dyn Vfs, path: &Path) -> Result<Self> {
         let file = vfs.open(path, OpenMode::Read).map_err(Error::io("open", path))?;
         let mut header = [0; HEADER_LEN];
         let got = read_full(&*file, &mut header, 0).map_err(Error::io("read", path))?;
@@ -93,7 +92,6 @@ impl LogReader {
                 return Err(Error::DamagedLog { path, offset: 8, reason });
             }
         };
-        let mark = if marked { MARK_LEN } else { 0 };
         Ok(LogReader {
             file,
             path,
@@ -102,7 +100,6 @@ impl LogReader {
             offset: HEADER_LEN as u64,
             frame_len: 0,
             marked,
-            payload_max: limits.record_max_bytes() + mark,
             last_zxid: Zxid::ZERO,
             tail: None,
             is_copy: false,
@@ -118,8 +115,8 @@ impl LogReader {
 
     /// Tells the reader which log follows this one, which shows whether Java has restarted after a
     /// crash in this one. See [`Tail::Resumed`].
-    pub fn set_next_log(&mut self, vfs: &dyn Vfs, next: Option<&NamedFile>, limits: Limits) {
-        let next = next.filter(|log| !self.marked && is_java_log(vfs, log, limits));
+    pub fn set_next_log(&mut self, vfs: &dyn Vfs, next: Option<&NamedFile>) {
+        let next = next.filter(|log| !self.marked && is_java_log(vfs, log));
         self.next_log = next.map(|log| log.zxid);
     }
 
@@ -187,9 +184,14 @@ impl LogReader {
             return Ok(None);
         }
         let Some(head) = self.buf[self.unread.clone()].first_chunk() else { return Ok(None) };
-        let Some(frame_len) = Head::parse(head).frame_len(self.payload_max) else {
-            return Ok(None);
-        };
+        let head = Head::parse(head);
+        let Some(frame_len) = head.frame_len() else { return Ok(None) };
+        if frame_len > UNCHECKED_MAX_BYTES {
+            let frame = StoredFrame { file: &*self.file, at: self.offset, len: frame_len as u64 };
+            if !frame.is_sound(head.checksum).map_err(Error::io("read", &self.path))? {
+                return Ok(None);
+            }
+        }
         if !self.fill(frame_len)? {
             return Ok(None);
         }
@@ -211,13 +213,7 @@ impl LogReader {
     }
 
     fn unreadable_after(&self, last_zxid: Zxid) -> tail::Unreadable<'_> {
-        tail::Unreadable {
-            file: &*self.file,
-            at: self.offset,
-            marked: self.marked,
-            payload_max: self.payload_max,
-            last_zxid,
-        }
+        tail::Unreadable { file: &*self.file, at: self.offset, marked: self.marked, last_zxid }
     }
 
     fn classify_tail(&self) -> Result<Tail> {
@@ -228,7 +224,7 @@ impl LogReader {
         }
         if verdict.is_err()
             && self.is_copy
-            && tail.ends_in_zero().map_err(Error::io("read", &self.path))?
+            && tail.is_unfinished_copy().map_err(Error::io("read", &self.path))?
         {
             return Ok(Tail::Torn { offset: self.offset });
         }
@@ -257,19 +253,14 @@ impl LogReader {
 }
 
 /// Whether `log` can be opened, and Java has written it.
-pub(super) fn is_java_log(vfs: &dyn Vfs, log: &NamedFile, limits: Limits) -> bool {
-    LogReader::open(vfs, &log.path, limits).is_ok_and(|reader| !reader.is_own())
+pub(super) fn is_java_log(vfs: &dyn Vfs, log: &NamedFile) -> bool {
+    LogReader::open(vfs, &log.path).is_ok_and(|reader| !reader.is_own())
 }
 
 /// Whether `log` has damage at which Java refuses to start, where records after `zxid` are or may
 /// be. Other unreadable bytes may be left from a crash: Java goes on with the next log at those.
-pub(super) fn may_hide_records_after(
-    vfs: &dyn Vfs,
-    log: &NamedFile,
-    zxid: Zxid,
-    limits: Limits,
-) -> bool {
-    let mut reader = match LogReader::open(vfs, &log.path, limits) {
+pub(super) fn may_hide_records_after(vfs: &dyn Vfs, log: &NamedFile, zxid: Zxid) -> bool {
+    let mut reader = match LogReader::open(vfs, &log.path) {
         Ok(reader) => reader,
         Err(Error::NotALog { .. } | Error::DamagedLog { .. }) => {
             let Ok(file) = vfs.open(&log.path, OpenMode::Read) else { return true };
@@ -277,7 +268,6 @@ pub(super) fn may_hide_records_after(
                 file: &*file,
                 at: HEADER_LEN as u64,
                 marked: false,
-                payload_max: limits.record_max_bytes() + MARK_LEN,
                 last_zxid: zxid,
             };
             return records.has_later_record().unwrap_or(true);

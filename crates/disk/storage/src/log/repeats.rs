@@ -5,7 +5,6 @@
 
 use std::path::{Path, PathBuf};
 
-use proto::jute::Limits;
 use proto::{TxnHeader, Zxid};
 
 use super::format::zxid_in;
@@ -21,7 +20,6 @@ pub(super) type Header = [u8; TxnHeader::LEN];
 #[derive(Debug)]
 pub(super) struct Repeats<'a> {
     vfs: &'a dyn Vfs,
-    limits: Limits,
     /// Records up to here are not used, so their copies need no comparison.
     unused_upto: Zxid,
     highest: Option<Zxid>,
@@ -36,11 +34,10 @@ pub(super) struct Repeats<'a> {
 }
 
 impl<'a> Repeats<'a> {
-    pub(super) fn new(vfs: &'a dyn Vfs, unused_upto: Zxid, limits: Limits) -> Self {
+    pub(super) fn new(vfs: &'a dyn Vfs, unused_upto: Zxid) -> Self {
         let finished = Vec::new();
         Repeats {
             vfs,
-            limits,
             unused_upto,
             highest: None,
             settled_upto: None,
@@ -107,7 +104,7 @@ impl<'a> Repeats<'a> {
         };
         let (reader, last) = match self.originals.take().filter(can_go_on) {
             Some(originals) => self.originals.insert(originals),
-            None => self.originals.insert((LogReader::open(self.vfs, path, self.limits)?, None)),
+            None => self.originals.insert((LogReader::open(self.vfs, path)?, None)),
         };
         while last.is_none_or(|last| zxid_in(&last) < zxid) {
             let Some(record) = reader.next()? else { return Ok(None) };

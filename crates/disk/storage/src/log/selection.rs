@@ -12,7 +12,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::Zxid;
-use proto::jute::Limits;
 
 use super::format::zxid_in;
 use super::reader::{LogReader, is_java_log, may_hide_records_after};
@@ -41,21 +40,21 @@ pub struct Selection {
 }
 
 /// Selects those of `logs` that are needed for the records after `after`.
-pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limits) -> Selection {
+pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid) -> Selection {
     let named = logs.iter().rposition(|log| log.zxid <= after.next()).unwrap_or(0);
     let all_from = |first: usize| Selection { logs: logs[first..].to_vec(), ..Default::default() };
     // Oxkeeper's logs leave nothing out: each goes on from the highest zxid.
-    let is_from_java = |log: &NamedFile| is_java_log(vfs, log, limits);
+    let is_from_java = |log: &NamedFile| is_java_log(vfs, log);
     if named == 0 || !is_from_java(&logs[named]) {
         return all_from(named);
     }
     // Java begins with this log (`FileTxnLog.getLogFiles`), and refuses to start at damage in it.
     let first_for_java = logs.iter().rfind(|log| log.zxid <= after);
     let previous = &logs[named - 1];
-    if first_for_java == Some(previous) && may_hide_records_after(vfs, previous, after, limits) {
+    if first_for_java == Some(previous) && may_hide_records_after(vfs, previous, after) {
         return all_from(named - 1);
     }
-    let nearby = read_nearby(vfs, &logs[..named], limits);
+    let nearby = read_nearby(vfs, &logs[..named]);
     let depends_on = nearby.last().map(|log| log.file.zxid);
     let (candidates, covered): (Vec<_>, Vec<_>) =
         nearby.into_iter().partition(|log| log.zxids_after(after).next().is_some());
@@ -63,18 +62,18 @@ pub fn select_logs(vfs: &dyn Vfs, logs: &[NamedFile], after: Zxid, limits: Limit
         return all_from(named);
     }
     let later = logs[named..].iter().take_while(|log| is_from_java(log));
-    let later = later.map(|log| Log::read(vfs, log, limits)).collect();
+    let later = later.map(|log| Log::read(vfs, log)).collect();
     let mut history = History { after, first_for_java, later, linked: Vec::new(), covered };
     let unlinked = history.link(candidates);
     Selection { depends_on, ..history.select(logs, &unlinked) }
 }
 
 /// Reads the last of the `earlier` logs, newest first.
-fn read_nearby<'a>(vfs: &dyn Vfs, earlier: &'a [NamedFile], limits: Limits) -> Vec<Log<'a>> {
+fn read_nearby<'a>(vfs: &dyn Vfs, earlier: &'a [NamedFile]) -> Vec<Log<'a>> {
     let mut nearby = Vec::new();
     let mut long_logs = 0;
     for file in earlier.iter().rev().take(EARLIER_LOGS_MAX) {
-        let log = Log::read(vfs, file, limits);
+        let log = Log::read(vfs, file);
         if log.records.len() >= LONG_LOG_RECORDS {
             long_logs += 1;
         }
@@ -217,8 +216,8 @@ struct Log<'a> {
 
 impl<'a> Log<'a> {
     /// Ends at damage, which is reported by whoever reads the log for its records.
-    fn read(vfs: &dyn Vfs, file: &'a NamedFile, limits: Limits) -> Self {
-        let mut reader = LogReader::open(vfs, &file.path, limits).ok();
+    fn read(vfs: &dyn Vfs, file: &'a NamedFile) -> Self {
+        let mut reader = LogReader::open(vfs, &file.path).ok();
         let next = || reader.as_mut()?.next().ok()??.txn.first_chunk().copied();
         let records = std::iter::from_fn(next).map(|it: Header| (zxid_in(&it), it)).collect();
         Log { file, records }

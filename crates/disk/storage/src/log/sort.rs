@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use proto::Zxid;
-use proto::jute::Limits;
 
 use super::format::{self, FRAME_HEAD, HEADER_LEN};
+use super::kept::keep;
 use super::reader::{LogReader, Tail};
 use super::repeats::Header;
 use super::selection::select_logs;
@@ -40,18 +40,19 @@ pub(crate) fn sort(
     options: &RecoveryOptions,
 ) -> Result<bool> {
     let logs = names::logs(vfs, dir)?;
-    let logs = without_unfinished(vfs, &logs, options.limits);
-    let selection = select_logs(vfs, logs, after, options.limits);
+    let logs = without_unfinished(vfs, &logs);
+    let selection = select_logs(vfs, logs, after);
     // A merge removes the logs that show which records do not count.
     if !selection.strays.is_empty() || !selection.abandoned.is_empty() {
         return Ok(false);
     }
     let logs = selection.logs;
-    let Some(index) = index(vfs, &logs, after, options) else { return Ok(false) };
+    let Some((index, torn)) = index(vfs, &logs, after, options) else { return Ok(false) };
     let Some((first, _)) = index.range(after.next()..).next() else { return Ok(false) };
     if index.keys().next_back() < Some(&durable) {
         return Ok(false);
     }
+    keep(vfs, dir, &torn)?;
     let name = names::log_name(logs[0].zxid.min(*first));
     let (staged, merged) = (dir.join(format!("{STAGED_PREFIX}{name}")), dir.join(name));
     write(vfs, &logs, &index, &staged).map_err(Error::io("write", &staged))?;
@@ -65,28 +66,31 @@ pub(crate) fn sort(
     Ok(true)
 }
 
-fn without_unfinished<'a>(vfs: &dyn Vfs, logs: &'a [NamedFile], limits: Limits) -> &'a [NamedFile] {
+fn without_unfinished<'a>(vfs: &dyn Vfs, logs: &'a [NamedFile]) -> &'a [NamedFile] {
     let Some((last, earlier)) = logs.split_last() else { return logs };
-    match LogReader::open(vfs, &last.path, limits) {
+    match LogReader::open(vfs, &last.path) {
         Err(Error::ShortHeader { .. }) => earlier,
         _ => logs,
     }
 }
 
+/// Also returns where torn tails begin, which the merged log will lack.
+///
 /// `None` if the logs are in order, or if anything but their order is wrong.
 fn index(
     vfs: &dyn Vfs,
     logs: &[NamedFile],
     after: Zxid,
     options: &RecoveryOptions,
-) -> Option<Index> {
+) -> Option<(Index, Vec<(PathBuf, u64)>)> {
     let mut index = Index::new();
+    let mut torn = Vec::new();
     let mut epoch_changes = Vec::new();
     let mut highest = after;
     for (log, file) in logs.iter().enumerate() {
-        let reader = LogReader::open(vfs, &file.path, options.limits).ok();
+        let reader = LogReader::open(vfs, &file.path).ok();
         let mut reader = reader.filter(|reader| !reader.is_own())?;
-        reader.set_next_log(vfs, logs.get(log + 1), options.limits);
+        reader.set_next_log(vfs, logs.get(log + 1));
         let mut repeated = None;
         while let Some(record) = reader.next().ok()? {
             let header = *record.txn.first_chunk()?;
@@ -106,8 +110,12 @@ fn index(
             repeated = is_repeat.then_some(record.zxid.max(after));
             highest = highest.max(record.zxid);
         }
-        if matches!(reader.tail(), Some(Tail::Torn { .. })) && log + 1 < logs.len() {
-            return None;
+        match reader.tail() {
+            Some(Tail::Torn { .. }) if log + 1 < logs.len() => return None,
+            Some(Tail::Torn { offset } | Tail::Resumed { offset }) => {
+                torn.push((file.path.clone(), offset));
+            }
+            Some(Tail::Clean { .. }) | None => {}
         }
     }
     // What a new epoch has passed over may never have been committed.
@@ -117,7 +125,7 @@ fn index(
     let zxids = [after].into_iter().chain(index.range(after.next()..).map(|(zxid, _)| *zxid));
     let is_complete =
         zxids.is_sorted_by(|before, next| next.follows(*before, options.initial_counter));
-    (is_complete && !has_dropped && !is_in_order).then_some(index)
+    (is_complete && !has_dropped && !is_in_order).then_some((index, torn))
 }
 
 /// The result is in Oxkeeper's format, which tells it from the logs that it replaces.

@@ -11,26 +11,29 @@
 //! 4. a sector of the record is still all zeros, or zeros follow from somewhere inside it to the
 //!    end, or the file ends inside it: torn.
 //! 5. else damage.
+//!
+//! No rule looks at the size of a record: its writer may have had any `jute.maxbuffer`.
 
 use std::io;
 
-use proto::{OpCode, Zxid};
-use simd_adler32::adler32;
+use proto::{OpCode, TxnHeader, Zxid};
 
-use super::format::{self, FRAME_HEAD, FRAME_OVERHEAD, Head};
+use super::format::{self, FRAME_HEAD, Head, MARK_LEN};
 use super::reader::Tail;
+use super::stored::StoredFrame;
 use crate::vfs::{VfsFile, read_full};
 
 /// Disks write at least this much at once.
 const SECTOR: u64 = 512;
 const WINDOW: usize = 1 << 20;
+/// What tells the start of a record from other bytes.
+const START_LEN: usize = FRAME_HEAD + TxnHeader::LEN;
 
 /// The place where a log stops being readable.
 pub(super) struct Unreadable<'a> {
     pub(super) file: &'a dyn VfsFile,
     pub(super) at: u64,
     pub(super) marked: bool,
-    pub(super) payload_max: usize,
     pub(super) last_zxid: Zxid,
 }
 
@@ -45,14 +48,51 @@ struct Found {
     data_end: u64,
 }
 
+impl Found {
+    /// Where the unreadable bytes end.
+    fn region_end(&self) -> u64 {
+        self.next_record.unwrap_or(self.data_end)
+    }
+}
+
+/// What the first bytes of a record say, unchecked.
+struct Claim<'a> {
+    /// Zeros stand for what is beyond the end of the file.
+    start: [u8; START_LEN],
+    head: Head,
+    /// `None` if the length is zero or negative.
+    frame: Option<StoredFrame<'a>>,
+}
+
+impl<'a> Claim<'a> {
+    fn new(file: &'a dyn VfsFile, at: u64, start: [u8; START_LEN]) -> Self {
+        let head = Head::parse(start.first_chunk().expect("a start has a head"));
+        let frame = head.frame_len().map(|len| StoredFrame { file, at, len: len as u64 });
+        Claim { start, head, frame }
+    }
+
+    fn read(file: &'a dyn VfsFile, at: u64) -> io::Result<Self> {
+        let mut start = [0; START_LEN];
+        read_full(file, &mut start, at)?;
+        Ok(Claim::new(file, at, start))
+    }
+
+    /// The record, if its end byte is where its length says.
+    fn whole(&self) -> io::Result<Option<StoredFrame<'a>>> {
+        match self.frame {
+            Some(frame) if frame.has_end()? => Ok(Some(frame)),
+            _ => Ok(None),
+        }
+    }
+}
+
 impl Unreadable<'_> {
     /// The verdict; the inner error says what is damaged.
     pub(super) fn classify(&self) -> io::Result<Result<Tail, String>> {
         let offset = self.at;
-        let first = self.frame(self.at)?;
-        let found = self.search(self.at + self.resume_after(&first) as u64)?;
-        let data_end = found.data_end.max(data_end_of(&first, self.at));
-        if data_end <= self.at {
+        let first = Claim::read(self.file, self.at)?;
+        let found = self.search_after(&first)?;
+        if found.data_end <= self.at {
             return Ok(Ok(Tail::Clean { offset }));
         }
         if let Some(later) = found.proof {
@@ -60,79 +100,72 @@ impl Unreadable<'_> {
                 "the record cannot be read, but a later one at offset {later} can"
             )));
         }
-        let region_end = found.next_record.unwrap_or(data_end);
-        if let Some(reason) = self.explained_by_damage(&first, region_end)? {
+        if let Some(reason) = self.explained_by_damage(&first, &found)? {
             return Ok(Err(reason));
         }
-        let cut_short = found.next_record.is_none() && self.claimed_end(&first) > data_end;
-        if cut_short || self.has_lost_sector(region_end)? {
+        let cut_short = found.next_record.is_none() && self.claimed_end(&first) > found.data_end;
+        if cut_short || self.has_lost_sector(found.region_end())? {
             return Ok(Ok(Tail::Torn { offset }));
         }
         Ok(Err("the record's checksum or frame is wrong and no crash leaves it so".to_owned()))
     }
 
-    /// Whether the record is all there, or claims a length that no record can have.
+    /// Whether the record is all there, or the file shows that its length is not what was written.
     pub(super) fn has_wrong_checksum_or_length(&self) -> io::Result<bool> {
-        let frame = self.frame(self.at)?;
-        let is_impossible =
-            |head: Head| head.length != 0 && head.frame_len(self.payload_max).is_none();
-        Ok(self.is_whole(&frame) || frame.first_chunk().map(Head::parse).is_some_and(is_impossible))
+        let first = Claim::read(self.file, self.at)?;
+        if first.whole()?.is_some() || first.head.length < 0 {
+            return Ok(true);
+        }
+        let found = self.search_after(&first)?;
+        let covers_next = found.next_record.is_some_and(|next| next < self.claimed_end(&first));
+        Ok(covers_next || self.fits_with_other_length(first.head, &found)?)
     }
 
     /// Whether a record with a zxid above `last_zxid` follows, even one with a wrong checksum.
     pub(super) fn has_later_record(&self) -> io::Result<bool> {
         let mut at = self.at;
         loop {
-            let frame = self.frame(at)?;
-            if !self.is_whole(&frame) {
+            let claim = Claim::read(self.file, at)?;
+            let Some(frame) = claim.whole()? else {
                 return Ok(self.search(self.at)?.next_record.is_some());
-            }
-            if self.may_follow(&frame[FRAME_HEAD..]) {
+            };
+            if self.may_follow(&claim) {
                 return Ok(true);
             }
-            at += frame.len() as u64;
+            at = frame.end();
         }
     }
 
     /// Whether the record ends in the preallocated zeros, as after a crash. A file that was cut
     /// short ends before that.
     pub(super) fn ends_in_padding(&self) -> io::Result<bool> {
-        let frame = self.frame(self.at)?;
-        Ok(self.claimed_end(&frame) <= self.file.len()? && frame.last() == Some(&0))
+        let first = Claim::read(self.file, self.at)?;
+        match first.frame {
+            Some(frame) => Ok(frame.last_byte()? == Some(0)),
+            None => Ok(self.claimed_end(&first) <= self.file.len()?),
+        }
     }
 
-    /// Whether the record's end was not written yet, which Java takes for the end of the log.
-    pub(super) fn ends_in_zero(&self) -> io::Result<bool> {
-        Ok(self.frame(self.at)?.last() == Some(&0))
+    /// Whether the record was copied before its end was written. Java takes that for the end of the
+    /// log.
+    pub(super) fn is_unfinished_copy(&self) -> io::Result<bool> {
+        Ok(self.ends_in_padding()? && !self.has_wrong_checksum_or_length()?)
     }
 
-    /// The bytes at `at`, up to the length they claim.
-    fn frame(&self, at: u64) -> io::Result<Vec<u8>> {
-        let mut head = [0; FRAME_HEAD];
-        let got = read_full(self.file, &mut head, at)?;
-        let whole = Head::parse(&head).frame_len(self.payload_max).filter(|_| got == FRAME_HEAD);
-        let mut frame = vec![0; whole.unwrap_or(got)];
-        let got = read_full(self.file, &mut frame, at)?;
-        frame.truncate(got);
-        Ok(frame)
-    }
-
-    /// Where to search for later records: not inside a record with a valid frame, because its
-    /// payload is client data.
-    fn resume_after(&self, frame: &[u8]) -> usize {
-        if self.is_whole(frame) { frame.len() } else { 1 }
-    }
-
-    fn is_whole(&self, frame: &[u8]) -> bool {
-        let claimed = frame.first_chunk().and_then(|h| Head::parse(h).frame_len(self.payload_max));
-        claimed == Some(frame.len()) && format::has_end(frame)
+    /// Does not search inside a record with a valid frame, because its payload is client data.
+    fn search_after(&self, first: &Claim<'_>) -> io::Result<Found> {
+        let (from, data_end) = match first.whole()? {
+            Some(frame) => (frame.end(), frame.end()),
+            None => (self.at + 1, data_end_of(&first.start, self.at)),
+        };
+        let found = self.search(from)?;
+        Ok(Found { data_end: found.data_end.max(data_end), ..found })
     }
 
     fn search(&self, from: u64) -> io::Result<Found> {
-        let rest = self.file.len()?.saturating_sub(from) as usize;
+        let rest = self.file.len()?.saturating_sub(from);
         // Larger than the rest, so that its end is seen.
-        let mut window =
-            vec![0; rest.saturating_add(1).min(WINDOW + self.payload_max + FRAME_OVERHEAD)];
+        let mut window = vec![0; (rest + 1).min((WINDOW + START_LEN) as u64) as usize];
         let mut found = Found::default();
         let mut at = from;
         // All ranges before any read: what is read ahead no longer counts as a hole.
@@ -143,7 +176,7 @@ impl Unreadable<'_> {
                 let got = read_full(self.file, &mut window, at)?;
                 let is_last = got < window.len();
                 let end = if is_last { got } else { WINDOW };
-                let next = self.search_window(&window[..got], at, end, &mut found);
+                let next = self.search_window(&window[..got], at, end, &mut found)?;
                 if found.proof.is_some() || is_last {
                     return Ok(found);
                 }
@@ -154,92 +187,94 @@ impl Unreadable<'_> {
     }
 
     /// Looks for records that start in `window[..end]`; where to go on.
-    fn search_window(&self, window: &[u8], base: u64, end: usize, found: &mut Found) -> usize {
+    fn search_window(
+        &self,
+        window: &[u8],
+        base: u64,
+        end: usize,
+        found: &mut Found,
+    ) -> io::Result<usize> {
         let mut at = 0;
         found.data_end = found.data_end.max(data_end_of(window, base));
         while at < end {
-            let Some(zeros) = leading_zeros(&window[at..]) else {
-                return window.len() - FRAME_HEAD.min(window.len());
+            let Some(zeros) = leading_zeros(window.get(at..).unwrap_or_default()) else {
+                return Ok(at.max(window.len().saturating_sub(FRAME_HEAD)));
             };
-            at = (at + zeros.saturating_sub(FRAME_HEAD)).min(at.max(end));
-            let Some(record) = self.record_at(&window[at..]) else {
+            at = (at + zeros.saturating_sub(FRAME_HEAD)).min(end);
+            let Some(frame) = self.record_at(&window[at..], base + at as u64)? else {
                 at += 1;
                 continue;
             };
-            let offset = base + at as u64;
-            found.next_record.get_or_insert(offset);
-            let batch_start = record.distance.map(|distance| offset.saturating_sub(distance));
-            if !self.marked || batch_start.is_some_and(|start| start > self.at) {
-                found.proof = Some(offset);
-                return at;
+            found.next_record.get_or_insert(frame.at);
+            found.data_end = found.data_end.max(frame.end());
+            if !self.marked || self.batch_start(frame)?.is_some_and(|start| start > self.at) {
+                found.proof = Some(frame.at);
+                break;
             }
-            at += record.len;
+            at += frame.len as usize;
         }
-        at
+        Ok(at)
     }
 
-    fn record_at(&self, bytes: &[u8]) -> Option<Record> {
-        let head = Head::parse(bytes.first_chunk()?);
+    /// The sound record that begins with `bytes`, if there is one and it may follow what was read.
+    fn record_at(&self, bytes: &[u8], offset: u64) -> io::Result<Option<StoredFrame<'_>>> {
         // The checksum has 32 bits, the field 64: this sorts out nearly every false start.
-        u32::try_from(head.checksum).ok()?;
-        let len = head.frame_len(self.payload_max)?;
-        let frame = bytes.get(..len)?;
-        let payload = &frame[FRAME_HEAD..len - 1];
-        if !format::has_end(frame) || !self.may_follow(payload) {
-            return None;
+        let Some(start @ [0, 0, 0, 0, ..]) = bytes.first_chunk::<START_LEN>() else {
+            return Ok(None);
+        };
+        let claim = Claim::new(self.file, offset, *start);
+        match claim.frame {
+            Some(frame) if self.may_follow(&claim) && frame.is_sound(claim.head.checksum)? => {
+                Ok(Some(frame))
+            }
+            _ => Ok(None),
         }
-        format::payload(frame)?;
-        let distance = format::split_mark(payload).1.filter(|_| self.marked).map(u64::from);
-        Some(Record { len, distance })
     }
 
-    /// Whether a payload's header may follow what was read.
-    fn may_follow(&self, payload: &[u8]) -> bool {
-        let op = payload.get(28..32).and_then(|bytes| bytes.try_into().ok());
-        let op = op.map(i32::from_be_bytes).and_then(OpCode::from_code);
-        op.is_some_and(|op| !op.is_clickhouse()) && format::zxid_in(payload) > self.last_zxid
+    /// Where the batch of a sound record starts, if its mark says so.
+    fn batch_start(&self, frame: StoredFrame<'_>) -> io::Result<Option<u64>> {
+        let mut mark = [0; MARK_LEN];
+        read_full(self.file, &mut mark, frame.end() - 1 - MARK_LEN as u64)?;
+        let (_, distance) = format::split_mark(&mark);
+        Ok(distance.map(|distance| frame.at.saturating_sub(distance.into())))
+    }
+
+    /// Whether a record's header may follow what was read.
+    fn may_follow(&self, claim: &Claim<'_>) -> bool {
+        let header = &claim.start[FRAME_HEAD..];
+        let op = header.last_chunk().copied().map(i32::from_be_bytes).and_then(OpCode::from_code);
+        op.is_some_and(|op| !op.is_clickhouse()) && format::zxid_in(header) > self.last_zxid
     }
 
     /// The end that the unreadable record claims.
-    fn claimed_end(&self, frame: &[u8]) -> u64 {
-        let head = frame.first_chunk().map(Head::parse);
-        let len = head.and_then(|head| match head.length {
-            0 => Some(FRAME_HEAD),
-            _ => head.frame_len(self.payload_max),
-        });
-        len.map_or(u64::MAX, |len| self.at + len as u64)
+    fn claimed_end(&self, first: &Claim<'_>) -> u64 {
+        match first.frame {
+            Some(frame) => frame.end(),
+            None if first.head.length == 0 => self.at + FRAME_HEAD as u64,
+            None => u64::MAX,
+        }
     }
 
     /// Rule 3: a change that a crash does not make and that explains the record.
-    fn explained_by_damage(&self, frame: &[u8], region_end: u64) -> io::Result<Option<String>> {
-        let Some(head) = frame.first_chunk().map(Head::parse) else { return Ok(None) };
-        if head.frame_len(self.payload_max) == Some(frame.len()) {
-            let payload = &frame[FRAME_HEAD..frame.len() - 1];
-            let end = frame.last().copied().unwrap_or_default();
-            let right = u64::from(adler32(&payload)) == head.checksum;
-            if right && end != 0 {
+    fn explained_by_damage(&self, first: &Claim<'_>, found: &Found) -> io::Result<Option<String>> {
+        let Head { checksum, length } = first.head;
+        if let Some(frame) = first.frame
+            && frame.last_byte()?.is_some_and(|byte| byte != 0)
+        {
+            if u64::from(frame.checksum()?) == checksum {
                 return Ok(Some("the byte after the record is not its end mark".to_owned()));
             }
-            if format::has_end(frame) && format::one_bit_off(head.checksum, payload) {
+            if frame.has_end()? && frame.is_one_bit_off(checksum)? {
                 return Ok(Some("one bit of the record has changed".to_owned()));
             }
         }
-        self.fits_with_other_length(head, region_end)
+        let fits = self.fits_with_other_length(first.head, found)?;
+        Ok(fits.then(|| format!("the record's length {length} is not what was written")))
     }
 
-    fn fits_with_other_length(&self, head: Head, region_end: u64) -> io::Result<Option<String>> {
-        let len = (region_end - self.at) as usize;
-        let lengths = FRAME_OVERHEAD + proto::TxnHeader::LEN..=self.payload_max + FRAME_OVERHEAD;
-        if !lengths.contains(&len) {
-            return Ok(None);
-        }
-        let mut frame = vec![0; len];
-        let got = read_full(self.file, &mut frame, self.at)?;
-        frame.truncate(got);
-        let fits = got == len
-            && format::has_end(&frame)
-            && u64::from(adler32(&&frame[FRAME_HEAD..len - 1])) == head.checksum;
-        Ok(fits.then(|| format!("the record's length {} is not what was written", head.length)))
+    fn fits_with_other_length(&self, head: Head, found: &Found) -> io::Result<bool> {
+        let len = found.region_end().saturating_sub(self.at);
+        StoredFrame { file: self.file, at: self.at, len }.is_sound(head.checksum)
     }
 
     /// Whether a sector of the unreadable region was never written.
@@ -259,13 +294,6 @@ impl Unreadable<'_> {
         }
         Ok(false)
     }
-}
-
-/// A readable record found by search.
-struct Record {
-    len: usize,
-    /// How far before it its batch starts, if it has a batch mark.
-    distance: Option<u64>,
 }
 
 /// The offset after the last nonzero byte of `bytes`; 0 when there is none.
@@ -300,7 +328,7 @@ fn is_zero(block: &[u8]) -> bool {
 }
 
 /// The offset after the last nonzero byte at or after `from`; 0 when there is none.
-pub(super) fn data_end(file: &dyn VfsFile, from: u64) -> io::Result<u64> {
+pub(crate) fn data_end(file: &dyn VfsFile, from: u64) -> io::Result<u64> {
     let mut window = vec![0; WINDOW];
     let mut end = 0;
     for range in file.data_ranges(from)? {

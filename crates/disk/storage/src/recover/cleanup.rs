@@ -14,10 +14,12 @@ impl Recovery<'_> {
         torn: Vec<log::TornTail>,
         unfinished: Vec<PathBuf>,
     ) -> Result<(), RecoveryError> {
-        for log::TornTail { path, offset } in torn {
+        let cuts: Vec<_> = torn.into_iter().map(|tail| (tail.path, tail.offset)).collect();
+        let copies = log::keep(&**self.vfs, &self.dirs.log_dir(), &cuts)?;
+        for ((path, offset), kept) in cuts.into_iter().zip(copies) {
             let meta = self.vfs.metadata(&path).map_err(Error::io("read", &path))?;
             log::cut(&**self.vfs, &path, offset)?;
-            self.notes.push(Note::CutTornTail { path, offset, len_before: meta.len });
+            self.notes.push(Note::CutTornTail { path, offset, len_before: meta.len, kept });
         }
         let notes = unfinished.iter().map(|path| Note::RemovedUnfinishedLog { path: path.clone() });
         self.notes.extend(notes);
@@ -47,7 +49,7 @@ impl Recovery<'_> {
 
     /// A replaced history is the old one or the new one, never something between.
     pub(super) fn finish_replacement(&mut self) -> Result<(), RecoveryError> {
-        let made = pending::finish(&**self.vfs, self.dirs, self.options.limits)?;
+        let made = pending::finish(&**self.vfs, self.dirs)?;
         if made.contains(&Change::InstallLogs) {
             self.notes.push(Note::FinishedInstall);
         }

@@ -65,9 +65,8 @@ impl Recovery<'_> {
     }
 
     pub(super) fn read_snapshot(&mut self, file: &NamedFile) -> Result<u64, String> {
-        let limits = self.options.limits;
         let text = |error: Error| error.to_string();
-        let mut reader = SnapshotReader::open(&**self.vfs, &file.path, limits).map_err(text)?;
+        let mut reader = SnapshotReader::open(&**self.vfs, &file.path).map_err(text)?;
         self.sink.begin_snapshot(file.zxid, reader.sessions(), reader.acls())?;
         let mut nodes = 0;
         while let Some(node) = reader.next_node().map_err(text)? {

@@ -139,7 +139,7 @@ impl Recovery<'_> {
 
     fn has_log_records(&mut self) -> Result<bool, RecoveryError> {
         let dir = self.dirs.log_dir();
-        let mut chain = LogChain::open(&**self.vfs, &dir, Zxid::ZERO, self.options.limits)?;
+        let mut chain = LogChain::open(&**self.vfs, &dir, Zxid::ZERO)?;
         if chain.next()?.is_some() {
             return Ok(true);
         }

@@ -1,13 +1,10 @@
 use proto::Zxid;
-use proto::jute::Limits;
 
 use crate::snapshot::{SnapshotOptions, SnapshotTail, ZxidDigest};
 
 /// How files are turned into state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RecoveryOptions {
-    /// How large records and nodes may be.
-    pub limits: Limits,
     /// `zookeeper.snapshot.trust.empty`: logs alone are enough.
     pub trust_empty: bool,
     /// `zookeeper.db.autocreate`: no files at all mean an empty tree, not a lost one.
@@ -25,7 +22,6 @@ pub struct RecoveryOptions {
 impl Default for RecoveryOptions {
     fn default() -> Self {
         RecoveryOptions {
-            limits: Limits::default(),
             trust_empty: false,
             db_autocreate: true,
             initial_counter: 0,

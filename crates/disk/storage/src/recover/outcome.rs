@@ -28,6 +28,8 @@ pub enum Note {
         offset: u64,
         /// Its old length in bytes.
         len_before: u64,
+        /// The copy of what was cut off, unless that was only zeros.
+        kept: Option<PathBuf>,
     },
     /// A log without a header, whose creation was cut short, was removed.
     RemovedUnfinishedLog {

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{TxnHeader, TxnRecord, Zxid, planted};
 
 use super::{Note, PROGRESS_EVERY, Progress, Recovery, RecoveryError};
@@ -14,8 +14,7 @@ impl Recovery<'_> {
         let after = snapshot.unwrap_or(Zxid::ZERO);
         let has_predecessor = snapshot.is_some();
         let mut replayed = Replayed { last: after, has_predecessor, ..Replayed::default() };
-        let mut chain =
-            LogChain::open(&**self.vfs, &self.dirs.log_dir(), after, self.options.limits)?;
+        let mut chain = LogChain::open(&**self.vfs, &self.dirs.log_dir(), after)?;
         chain.set_is_copy(self.provenance == Provenance::Copied);
         let strays = chain.strays().iter();
         self.notes.extend(strays.map(|log| Note::IgnoredStray { path: log.path.clone() }));
@@ -41,12 +40,12 @@ impl Recovery<'_> {
                 if is_sorted || !log::sort(vfs, &dir, after, self.recorded.durable, self.options)? {
                     return Err(RecoveryError::Gap { path, offset, before, found });
                 }
-                chain = LogChain::open(vfs, &dir, after, self.options.limits)?;
+                chain = LogChain::open(vfs, &dir, after)?;
                 self.notes.push(Note::SortedLogs { dir });
                 is_sorted = true;
                 continue;
             }
-            let txn = decode(self.options.limits, path, record)?;
+            let txn = decode(path, record)?;
             self.sink.txn(txn, record.txn.len());
             if self.sink.is_cancelled() {
                 return Err(RecoveryError::Stopped);
@@ -88,8 +87,12 @@ impl Replayed {
     }
 }
 
-fn decode(limits: Limits, path: &Path, record: LogRecord<'_>) -> Result<TxnRecord, RecoveryError> {
+fn decode(path: &Path, record: LogRecord<'_>) -> Result<TxnRecord, RecoveryError> {
     let LogRecord { offset, zxid, txn } = record;
-    TxnRecord::decode(&mut Reader::with_limits(txn, limits))
-        .map_err(|source| RecoveryError::BadTxn { path: path.to_path_buf(), offset, zxid, source })
+    TxnRecord::decode(&mut Reader::new(txn)).map_err(|source| RecoveryError::BadTxn {
+        path: path.to_path_buf(),
+        offset,
+        zxid,
+        source,
+    })
 }

@@ -1,4 +1,5 @@
 use std::io::{self, Read};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::vfs::VfsFile;
 
@@ -8,9 +9,10 @@ const CACHED_MAX_BYTES: u64 = 256 << 20;
 /// The bytes evicted at once. The system drops only whole pages, which can be large.
 const STEP_BYTES: u64 = 4 << 20;
 
-/// A file from its first byte to its last.
+/// A file from its first byte to its last. A clone reads the same file, at its own offset.
+#[derive(Clone)]
 pub(super) struct FileRead {
-    file: Box<dyn VfsFile>,
+    file: Arc<Mutex<Box<dyn VfsFile>>>,
     offset: u64,
     is_large: bool,
 }
@@ -18,7 +20,7 @@ pub(super) struct FileRead {
 impl FileRead {
     pub(super) fn new(file: Box<dyn VfsFile>) -> io::Result<Self> {
         let is_large = file.len()? > CACHED_MAX_BYTES;
-        Ok(FileRead { file, offset: 0, is_large })
+        Ok(FileRead { file: Arc::new(Mutex::new(file)), offset: 0, is_large })
     }
 
     fn step_start(&self) -> u64 {
@@ -29,11 +31,12 @@ impl FileRead {
 impl Read for FileRead {
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let from = self.step_start();
-        let count = self.file.read_at(buf, self.offset)?;
+        let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let count = file.read_at(buf, self.offset)?;
         self.offset += count as u64;
         let done = from..self.step_start();
         if self.is_large && !done.is_empty() {
-            self.file.uncache(done);
+            file.uncache(done);
         }
         Ok(count)
     }

@@ -5,7 +5,7 @@ use std::io::{self, Read, Write};
 use std::path::Path;
 use std::sync::Arc;
 
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{AclList, SessionId, Zxid};
 use thiserror::Error;
 
@@ -52,13 +52,12 @@ pub fn send_snapshot(
     vfs: &dyn Vfs,
     snap_dir: &Path,
     zxid: Zxid,
-    limits: Limits,
     out: &mut dyn Write,
 ) -> Result<u64, TransferError> {
     let file = valid_snapshots(vfs, snap_dir)?.into_iter().find(|file| file.zxid == zxid);
     let file = file.ok_or_else(|| Error::NoSnapshotAt { dir: snap_dir.to_path_buf(), zxid })?;
     let broken = |source| TransferError::Connection { action: "sent", source };
-    let mut reader = SnapshotReader::open(vfs, &file.path, limits)?;
+    let mut reader = SnapshotReader::open(vfs, &file.path)?;
     let mut encoder =
         SnapshotEncoder::for_learner(out, reader.sessions(), reader.acls()).map_err(broken)?;
     while let Some(record) = reader.next_record()? {
@@ -82,7 +81,7 @@ pub(crate) fn receive_snapshot(
     input: &mut dyn Read,
     on_node: &mut dyn FnMut(SnapshotNode<'_>),
 ) -> Result<SnapshotWriter, TransferError> {
-    let mut stream = LearnerStream { input, record: Vec::new(), offset: 0, limits: options.limits };
+    let mut stream = LearnerStream { input, record: Vec::new(), offset: 0 };
     let (sessions, acls) = (stream.sessions()?, stream.acls()?);
     let vfs = Arc::clone(vfs);
     let how = SnapshotOptions { has_disk_alone: true, ..options.snapshot };
@@ -93,7 +92,7 @@ pub(crate) fn receive_snapshot(
             return Err(stream.damaged("the root is not its first node"));
         }
         is_first = false;
-        let node = decode_node(&stream.record, options.limits.record_max_bytes());
+        let node = decode_node(&stream.record);
         on_node(node.map_err(|error| stream.damaged(error))?);
         writer.record(&stream.record)?;
     }
@@ -112,7 +111,6 @@ struct LearnerStream<'a> {
     record: Vec<u8>,
     /// Bytes read since the start.
     offset: u64,
-    limits: Limits,
 }
 
 impl LearnerStream<'_> {
@@ -147,7 +145,7 @@ impl LearnerStream<'_> {
                 return Err(self.damaged("an ACL is longer than any server writes"));
             }
         }
-        let mut r = Reader::with_limits(&self.record, self.limits);
+        let mut r = Reader::new(&self.record);
         let acl = r.i64().and_then(|key| Ok((key, AclList::decode(&mut r)?)));
         match acl.map_err(|error| self.damaged(error))? {
             (key, Some(acl)) => Ok((key, acl)),
@@ -186,13 +184,10 @@ impl LearnerStream<'_> {
 
     /// A string or buffer.
     fn field(&mut self, what: &str) -> Result<(), TransferError> {
-        let (length, max) = (self.int()?, self.limits.record_max_bytes());
-        match usize::try_from(length) {
-            Ok(length) if length <= max => self.read(length),
-            Err(_) if length == -1 => Ok(()),
-            _ => Err(self.damaged(format!(
-                "{what} has length {length}, the limit is {max} (jute.maxbuffer)"
-            ))),
+        match self.int()? {
+            -1 => Ok(()),
+            length @ 0.. => self.read(length as usize),
+            length => Err(self.damaged(format!("{what} has length {length}"))),
         }
     }
 

@@ -4,16 +4,16 @@ use std::io::{self, Read};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{AclList, DataRef, SessionId, StatPersisted, Zxid};
 use simd_adler32::Adler32;
 
 use super::compress::decompressor;
 use super::file_read::FileRead;
-use super::{MAGIC, SEAL_LEN, SLASH, SnapshotTail, ZxidDigest};
+use super::{Compression, MAGIC, SEAL_LEN, SLASH, SnapshotTail, ZxidDigest};
 use crate::names::compression_of;
 use crate::vfs::{OpenMode, Vfs, make_room};
-use crate::{Error, Result};
+use crate::{Error, Result, UNCHECKED_MAX_BYTES};
 
 const CHUNK: usize = 256 << 10;
 /// Bytes of a stored stat.
@@ -42,7 +42,8 @@ pub struct SnapshotNode<'a> {
 /// [`SnapshotReader::finish`] has returned.
 pub struct SnapshotReader {
     input: Input,
-    length_max: usize,
+    /// The file from its start, until its checksum is known to be right. A stream has none.
+    unchecked: Option<(Compression, FileRead)>,
     sessions: Vec<(SessionId, i32)>,
     acls: Vec<(i64, AclList)>,
     nodes: u64,
@@ -51,38 +52,37 @@ pub struct SnapshotReader {
 
 impl SnapshotReader {
     /// Opens a file and reads its sessions and ACLs. Its suffix selects the compression.
-    pub fn open(vfs: &dyn Vfs, path: &Path, limits: Limits) -> Result<Self> {
-        Self::open_keeping(vfs, path, limits, &mut |_| true)
+    pub fn open(vfs: &dyn Vfs, path: &Path) -> Result<Self> {
+        Self::open_keeping(vfs, path, &mut |_| true)
     }
 
     /// As [`SnapshotReader::open`], but holds only the ACLs that `keeps` accepts.
     pub fn open_keeping(
         vfs: &dyn Vfs,
         path: &Path,
-        limits: Limits,
         keeps: &mut dyn FnMut(&AclList) -> bool,
     ) -> Result<Self> {
         let file = vfs.open(path, OpenMode::Read).and_then(FileRead::new);
         let file = file.map_err(Error::io("open", path))?;
         let name = path.file_name().map(|n| n.to_string_lossy()).unwrap_or_default();
-        let stream = decompressor(compression_of(&name), file);
-        Self::begin(stream, path, limits, keeps)
+        let compression = compression_of(&name);
+        let reader = Self::begin(decompressor(compression, file.clone()), path, keeps)?;
+        Ok(SnapshotReader { unchecked: Some((compression, file)), ..reader })
     }
 
     /// Reads an uncompressed stream, for example from a peer; `path` names it in errors.
-    pub fn from_stream(stream: Box<dyn Read + Send>, path: &Path, limits: Limits) -> Result<Self> {
-        Self::begin(stream, path, limits, &mut |_| true)
+    pub fn from_stream(stream: Box<dyn Read + Send>, path: &Path) -> Result<Self> {
+        Self::begin(stream, path, &mut |_| true)
     }
 
     fn begin(
         stream: Box<dyn Read + Send>,
         path: &Path,
-        limits: Limits,
         keeps: &mut dyn FnMut(&AclList) -> bool,
     ) -> Result<Self> {
         let mut reader = SnapshotReader {
             input: Input::new(stream, path),
-            length_max: limits.record_max_bytes(),
+            unchecked: None,
             sessions: Vec::new(),
             acls: Vec::new(),
             nodes: 0,
@@ -90,7 +90,7 @@ impl SnapshotReader {
         };
         reader.read_header()?;
         reader.read_sessions()?;
-        reader.read_acls(limits, keeps)?;
+        reader.read_acls(keeps)?;
         Ok(reader)
     }
 
@@ -112,34 +112,33 @@ impl SnapshotReader {
     /// The next node; `None` after the last.
     pub fn next_node(&mut self) -> Result<Option<SnapshotNode<'_>>> {
         let Some(len) = self.next_record()?.map(<[u8]>::len) else { return Ok(None) };
-        decode_node(self.input.last(len), self.length_max)
+        decode_node(self.input.last(len))
             .map(Some)
             .map_err(|error| self.input.damaged(error.to_string()))
     }
 
     /// The next node as it stands in the stream; `None` after the last.
     pub(super) fn next_record(&mut self) -> Result<Option<&[u8]>> {
-        if self.ended {
+        if self.is_at_end()? {
             return Ok(None);
         }
-        let path_len = self.length_at(0, "a node's path")?.unwrap_or(0);
-        let data_at = 4 + path_len;
-        if self.input.peek(data_at.max(SLASH.len()))?.starts_with(SLASH) {
-            self.input.skip(SLASH.len());
-            self.ended = true;
-            return Ok(None);
-        }
-        let data_len = self.length_at(data_at, "a node's data")?.unwrap_or(0);
-        let len = data_at + 4 + data_len + 8 + STAT_LEN;
+        let data_at = 4 + self.buffered_length_at(0, "a node's path")?;
+        let len = data_at + 4 + self.buffered_length_at(data_at, "a node's data")? + 8 + STAT_LEN;
         self.nodes += 1;
         self.input.peek(len)?;
         self.input.skip(len);
         Ok(Some(self.input.last(len)))
     }
 
-    /// Reads what follows the nodes and checks the seals. Nodes not read yet are skipped.
+    /// Reads what follows the nodes and checks the seals. Nodes not read yet are skipped, which takes
+    /// no memory.
     pub fn finish(mut self) -> Result<SnapshotTail> {
-        while self.next_record()?.is_some() {}
+        while !self.is_at_end()? {
+            let path_len = self.length_at(0, "a node's path")?;
+            self.input.discard(4 + path_len)?;
+            let data_len = self.length_at(0, "a node's data")?;
+            self.input.discard(4 + data_len + 8 + STAT_LEN)?;
+        }
         let sum = self.input.sum();
         let offset = self.input.offset;
         let seal: [u8; SEAL_LEN] = self.input.array()?;
@@ -147,6 +146,15 @@ impl SnapshotReader {
             return Err(self.input.damaged_at(offset, "the checksum is wrong".to_owned()));
         }
         self.read_tail()
+    }
+
+    /// Whether the nodes have ended; their end mark is consumed.
+    fn is_at_end(&mut self) -> Result<bool> {
+        if !self.ended && self.input.peek(SLASH.len())? == SLASH {
+            self.input.skip(SLASH.len());
+            self.ended = true;
+        }
+        Ok(self.ended)
     }
 
     fn read_header(&mut self) -> Result<()> {
@@ -168,11 +176,11 @@ impl SnapshotReader {
         Ok(())
     }
 
-    fn read_acls(&mut self, limits: Limits, keeps: &mut dyn FnMut(&AclList) -> bool) -> Result<()> {
+    fn read_acls(&mut self, keeps: &mut dyn FnMut(&AclList) -> bool) -> Result<()> {
         let count = i32::from_be_bytes(self.input.array()?);
         for _ in 0..count {
             let key = i64::from_be_bytes(self.input.array()?);
-            let acl = self.read_acl(limits)?;
+            let acl = self.read_acl()?;
             if keeps(&acl) {
                 self.acls.push((key, acl));
             }
@@ -181,11 +189,11 @@ impl SnapshotReader {
     }
 
     /// A list has no length in bytes: more is read until it can be decoded.
-    fn read_acl(&mut self, limits: Limits) -> Result<AclList> {
+    fn read_acl(&mut self) -> Result<AclList> {
         let mut want = 64;
         loop {
             let available = self.input.available(want)?;
-            let mut reader = Reader::with_limits(available, limits);
+            let mut reader = Reader::new(available);
             let decoded = AclList::decode(&mut reader);
             let (consumed, got) = (reader.position(), available.len());
             match decoded {
@@ -204,19 +212,28 @@ impl SnapshotReader {
         }
     }
 
-    /// The length of a string or buffer `at` bytes ahead; `None` is null.
-    fn length_at(&mut self, at: usize, what: &str) -> Result<Option<usize>> {
+    /// The length of a string or buffer `at` bytes ahead; 0 for null.
+    fn length_at(&mut self, at: usize, what: &str) -> Result<usize> {
         let bytes = self.input.peek(at + 4)?;
         let length = bytes[at..].first_chunk().copied().map(i32::from_be_bytes).unwrap_or_default();
-        match usize::try_from(length) {
-            Ok(length) if length <= self.length_max => Ok(Some(length)),
-            Err(_) if length == -1 => Ok(None),
-            _ => {
-                let max = self.length_max;
-                let reason = format!("{what} has length {length}, the limit is {max}");
-                Err(self.input.damaged_at(self.input.offset + at as u64, reason))
-            }
+        if length < -1 {
+            let reason = format!("{what} has length {length}");
+            return Err(self.input.damaged_at(self.input.offset + at as u64, reason));
         }
+        Ok(length.max(0) as usize)
+    }
+
+    /// As [`SnapshotReader::length_at`], for a field that is going to be held in memory. Only the
+    /// checksum at the end of the file tells a large field from a damaged length.
+    fn buffered_length_at(&mut self, at: usize, what: &str) -> Result<usize> {
+        let length = self.length_at(at, what)?;
+        if length > UNCHECKED_MAX_BYTES
+            && let Some((compression, file)) = self.unchecked.take()
+        {
+            let stream = decompressor(compression, file);
+            Self::begin(stream, &self.input.path, &mut |_| false)?.finish()?;
+        }
+        Ok(length)
     }
 
     /// The optional sections, told apart by their content: the settings that wrote them may not
@@ -255,12 +272,8 @@ impl fmt::Debug for SnapshotReader {
     }
 }
 
-pub(super) fn decode_node(
-    bytes: &[u8],
-    length_max: usize,
-) -> Result<SnapshotNode<'_>, proto::jute::Error> {
-    let limits = Limits { max_buffer_bytes: length_max, extra_bytes: 0 };
-    let mut r = Reader::with_limits(bytes, limits);
+pub(super) fn decode_node(bytes: &[u8]) -> Result<SnapshotNode<'_>, proto::jute::Error> {
+    let mut r = Reader::new(bytes);
     let path = match r.string()? {
         Some(path) if !path.is_empty() => path,
         _ => Cow::Borrowed("/"),
@@ -349,7 +362,7 @@ impl Input {
     fn fill(&mut self, n: usize) -> Result<()> {
         match n.saturating_sub(self.available(n)?.len()) {
             0 => Ok(()),
-            missing => Err(self.damaged(format!("it ends {missing} bytes too early"))),
+            missing => Err(self.ends_early(missing)),
         }
     }
 
@@ -370,14 +383,30 @@ impl Input {
         self.offset += n as u64;
     }
 
-    /// What is unread, at least `want` bytes unless the stream ends.
-    fn available(&mut self, want: usize) -> Result<&[u8]> {
-        if self.unread.len() < want {
-            self.sum();
-            make_room(&mut self.buf, &mut self.unread, want.max(CHUNK));
-            self.summed = 0;
+    /// Consumes `n` bytes without holding them all.
+    #[inline]
+    fn discard(&mut self, mut n: usize) -> Result<()> {
+        while n > self.unread.len() {
+            n -= self.unread.len();
+            self.skip(self.unread.len());
+            if self.available(1)?.is_empty() {
+                return Err(self.ends_early(n));
+            }
         }
+        self.skip(n);
+        Ok(())
+    }
+
+    /// What is unread, at least `want` bytes unless the stream ends. The window grows with the bytes
+    /// that come, not with `want`.
+    fn available(&mut self, want: usize) -> Result<&[u8]> {
         while self.unread.len() < want {
+            if self.unread.end == self.buf.len() {
+                self.sum();
+                let len = (self.unread.len() + 1).max(CHUNK);
+                make_room(&mut self.buf, &mut self.unread, len);
+                self.summed = 0;
+            }
             match self.stream.read(&mut self.buf[self.unread.end..]) {
                 Ok(0) => break,
                 Ok(n) => self.unread.end += n,
@@ -397,6 +426,10 @@ impl Input {
             | io::ErrorKind::Other => self.damaged(error.to_string()),
             _ => Error::io("read", &self.path)(error),
         }
+    }
+
+    fn ends_early(&self, missing: usize) -> Error {
+        self.damaged(format!("it ends {missing} bytes too early"))
     }
 
     fn damaged(&self, reason: String) -> Error {

@@ -3,6 +3,7 @@
 mod blocks;
 mod mem;
 mod os;
+mod overlay;
 
 use std::fmt;
 use std::io;
@@ -12,6 +13,7 @@ use std::path::Path;
 pub(crate) use blocks::{BLOCK_BYTES, Blocks};
 pub use mem::{Crash, Fault, MemVfs};
 pub use os::OsVfs;
+pub use overlay::OverlayVfs;
 
 /// How a file is opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -113,11 +115,16 @@ pub trait VfsFile: Send + fmt::Debug {
     /// Truncates the file, or extends it with zeros.
     fn set_len(&mut self, len: u64) -> io::Result<()>;
     /// Reserves space; the file then ends at `offset + len` or later and reads as zeros there.
+    /// After an error, what was reserved beyond the old end is free again.
     fn allocate(&mut self, offset: u64, len: u64) -> io::Result<()>;
     /// The length in bytes.
     fn len(&self) -> io::Result<u64>;
     /// The parts at or after `offset` that may hold something other than zeros, in order.
     fn data_ranges(&self, offset: u64) -> io::Result<Vec<Range<u64>>>;
+    /// The free space on its file system, if that is known.
+    fn free_bytes(&self) -> Option<u64> {
+        None
+    }
     /// A hint: this part is not read again soon, and need not stay in the page cache.
     fn uncache(&self, _part: Range<u64>) {}
 }

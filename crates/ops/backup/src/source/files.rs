@@ -13,7 +13,7 @@ use storage::snapshot::{SnapshotReader, valid_snapshots};
 use storage::vfs::{OsVfs, Vfs};
 use storage::{EpochStore, NamedFile, State, StateFile};
 
-use super::{LIMITS, Source, Span, Visitor};
+use super::{Source, Span, Visitor};
 use crate::error::{Error, Result, refuse};
 use crate::observer::Observer;
 
@@ -79,7 +79,7 @@ impl<'a> Files<'a> {
                 snap_dir.display()
             )
         };
-        for stray in select_logs(&OsVfs, &logs, newest, LIMITS).strays {
+        for stray in select_logs(&OsVfs, &logs, newest).strays {
             let path = stray.path.display();
             observer.note(&format!("ignoring {path}, which does not fit the other logs"));
             logs.retain(|log| *log != stray);
@@ -148,7 +148,7 @@ impl<'a> Files<'a> {
 }
 
 fn first_header(log: &Path) -> Option<TxnHeader> {
-    let mut reader = LogReader::open(&OsVfs, log, LIMITS).ok()?;
+    let mut reader = LogReader::open(&OsVfs, log).ok()?;
     TxnHeader::decode(&mut Reader::new(reader.next().ok()??.txn)).ok()
 }
 
@@ -157,7 +157,7 @@ fn without_final_repeats(logs: &[NamedFile]) -> &[NamedFile] {
     let Some(last) = logs.iter().rposition(|log| first_header(&log.path).is_some()) else {
         return logs;
     };
-    let selected = select_logs(&OsVfs, &logs[..=last], logs[last].zxid, LIMITS).logs;
+    let selected = select_logs(&OsVfs, &logs[..=last], logs[last].zxid).logs;
     if selected.len() == 1 {
         return logs;
     }
@@ -195,7 +195,7 @@ fn log_end(logs: &[NamedFile]) -> (Option<TxnHeader>, Option<storage::Error>) {
 }
 
 fn read_headers(log: &Path, mut each: impl FnMut(TxnHeader)) -> storage::Result<()> {
-    let mut reader = match LogReader::open(&OsVfs, log, LIMITS) {
+    let mut reader = match LogReader::open(&OsVfs, log) {
         Err(storage::Error::ShortHeader { .. }) => return Ok(()),
         reader => reader?,
     };
@@ -221,11 +221,11 @@ impl Source for Files<'_> {
 
     fn snapshot(&self, zxid: Zxid) -> Result<Option<SnapshotReader>> {
         let file = self.snapshots.iter().find(|file| file.zxid == zxid);
-        Ok(file.map(|file| SnapshotReader::open(&OsVfs, &file.path, LIMITS)).transpose()?)
+        Ok(file.map(|file| SnapshotReader::open(&OsVfs, &file.path)).transpose()?)
     }
 
     fn scan(&self, mut position: Zxid, visit: &mut Visitor<'_>) -> Result<()> {
-        let mut logs = LogChain::open(&OsVfs, &self.log_dir, position, LIMITS)?;
+        let mut logs = LogChain::open(&OsVfs, &self.log_dir, position)?;
         while position < self.span.last {
             let Some((path, record)) = logs.next()? else { break };
             if record.zxid <= position {

@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 use std::path::Path;
 
 use ops::{Moment, time_text};
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{TxnHeader, TxnRecord, Zxid};
 use storage::snapshot::{Compression, SnapshotReader};
 use storage::vfs::OsVfs;
@@ -23,9 +23,6 @@ pub(crate) use archive::Archive;
 pub(crate) use files::Files;
 pub(crate) use own::{OwnHistory, history_failure};
 pub use server::ServerHistory;
-
-/// The writer's `jute.maxbuffer` is unknown. This is the most that the client library receives.
-pub(crate) const LIMITS: Limits = Limits { max_buffer_bytes: 64 << 20, extra_bytes: 64 << 20 };
 
 pub(crate) type Visitor<'a> = dyn FnMut(&TxnHeader, &[u8]) -> Result<ControlFlow<()>> + 'a;
 
@@ -125,7 +122,7 @@ pub(crate) fn resolve(
 }
 
 pub(crate) fn decode(source: &dyn Source, header: &TxnHeader, txn: &[u8]) -> Result<TxnRecord> {
-    TxnRecord::decode(&mut Reader::with_limits(txn, LIMITS)).or_else(|error| {
+    TxnRecord::decode(&mut Reader::new(txn)).or_else(|error| {
         refuse!("transaction {} in {} cannot be read: {error}", header.zxid, source.name())
     })
 }
@@ -146,12 +143,12 @@ fn scan_to_time(source: &dyn Source, mut after: Zxid, time_ms: i64) -> Result<Zx
 fn read_snapshot(mut stream: Box<dyn Read + Send>, place: &str) -> Result<SnapshotReader> {
     let compression = storage::compression_of(place);
     if compression == Compression::None {
-        return Ok(SnapshotReader::from_stream(stream, Path::new(place), LIMITS)?);
+        return Ok(SnapshotReader::from_stream(stream, Path::new(place))?);
     }
     // The decompressors read files. The reader keeps this one open after its name is gone.
     let spool =
         tempfile::Builder::new().prefix("oxkeeper-").suffix(compression.suffix()).tempfile();
     let mut spool = spool.map_err(Error::io("create a file in", &std::env::temp_dir()))?;
     io::copy(&mut stream, &mut spool).map_err(Error::io("copy", Path::new(place)))?;
-    Ok(SnapshotReader::open(&OsVfs, spool.path(), LIMITS)?)
+    Ok(SnapshotReader::open(&OsVfs, spool.path())?)
 }

@@ -33,6 +33,8 @@ pub struct Undelete<'a> {
     pub may_read: &'a dyn Fn(&str, &AclList) -> bool,
     /// Counts all that the undelete holds.
     pub memory: &'a Account,
+    /// The server's `jute.maxbuffer`.
+    pub reply_bytes: usize,
 }
 
 impl Undelete<'_> {
@@ -85,7 +87,7 @@ impl Undelete<'_> {
             max_sequence_steps: None,
             partial: self.partial,
         };
-        let reply_bytes = history.files().limits.max_buffer_bytes;
+        let reply_bytes = self.reply_bytes;
         let limits = Restrictions { hidden_ancestors, memory: self.memory, reply_bytes };
         Ok(write_back::restore_once(&subtree, &origin, client, &args, &limits)?)
     }

@@ -14,7 +14,6 @@ use crate::error::{Error, Result, refuse};
 use crate::manifest::{Manifest, Segment, Snapshot};
 use crate::observer::Unit;
 use crate::segment;
-use crate::source::LIMITS;
 use crate::stop::is_stopping;
 
 /// How long transactions are collected before they are written.
@@ -245,6 +244,6 @@ impl<'a> Shipper<'a> {
 }
 
 fn tree_digest(txn: &[u8]) -> Option<i64> {
-    let digest = TxnRecord::decode(&mut Reader::with_limits(txn, LIMITS)).ok()?.digest?;
+    let digest = TxnRecord::decode(&mut Reader::new(txn)).ok()?.digest?;
     (digest.version == TxnDigest::VERSION).then_some(digest.tree_digest)
 }

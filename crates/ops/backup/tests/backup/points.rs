@@ -82,7 +82,7 @@ fn the_missing_end_of_an_epoch_shows_in_the_next_create() {
     let (vfs, restore) = (storage::vfs::OsVfs, "restore --from copy --data-dir r --dry-run");
     let logs = storage::logs(&vfs, &shell.path("copy")).unwrap();
     let log = &logs.iter().rfind(|log| log.zxid <= ends[1]).unwrap().path;
-    let mut reader = storage::log::LogReader::open(&vfs, log, Default::default()).unwrap();
+    let mut reader = storage::log::LogReader::open(&vfs, log).unwrap();
     let mut records = std::iter::from_fn(|| reader.next().unwrap().map(|it| (it.zxid, it.offset)));
     let (_, offset) = records.find(|(zxid, _)| *zxid == ends[1]).unwrap();
     File::options().write(true).open(log).unwrap().set_len(offset).unwrap();

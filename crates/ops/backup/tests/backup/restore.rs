@@ -206,8 +206,7 @@ fn a_last_log_of_repeated_transactions_does_not_shorten_a_restore() {
     let log = storage::logs(&vfs, &dir).unwrap().pop().unwrap();
     assert!(log.zxid < repeated, "{} begins too late", log.name());
     let log = log.path;
-    let mut reader =
-        storage::log::LogReader::open(&vfs, &log, proto::jute::Limits::default()).unwrap();
+    let mut reader = storage::log::LogReader::open(&vfs, &log).unwrap();
     let start = std::iter::from_fn(|| reader.next().unwrap().map(|it| (it.zxid, it.offset)))
         .find(|(zxid, _)| *zxid == repeated)
         .unwrap()

@@ -61,9 +61,9 @@ fn everything_but_ephemerals_comes_back() {
     // Only a snapshot shows the kinds.
     shell.run("backup --to b");
     let name = files(&shell.path("b")).into_keys().next_back().unwrap();
-    let (vfs, limits) = (storage::vfs::OsVfs, proto::jute::Limits::default());
+    let vfs = storage::vfs::OsVfs;
     let mut snapshot =
-        storage::snapshot::SnapshotReader::open(&vfs, &shell.path("b").join(name), limits).unwrap();
+        storage::snapshot::SnapshotReader::open(&vfs, &shell.path("b").join(name)).unwrap();
     let mut owners = BTreeMap::new();
     while let Some(node) = snapshot.next_node().unwrap() {
         owners.insert(node.path.into_owned(), node.stat.ephemeral_owner);
@@ -361,8 +361,7 @@ fn the_plan_tells_how_much_log_a_counter_writes() {
     assert!(shell.run("undelete --dry-run /q").contains("about 1 MB of transaction log"));
     let logged = || {
         let (vfs, dir) = (storage::vfs::OsVfs, shell.path("data/version-2"));
-        let mut logs =
-            storage::log::LogChain::open(&vfs, &dir, Zxid::ZERO, Default::default()).unwrap();
+        let mut logs = storage::log::LogChain::open(&vfs, &dir, Zxid::ZERO).unwrap();
         std::iter::from_fn(|| Some(logs.next().unwrap()?.1.txn.len() as f64)).sum::<f64>()
     };
     let left = shell.json("undelete --yes --max-sequence-steps 5 /q");

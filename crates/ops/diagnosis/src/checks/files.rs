@@ -101,7 +101,7 @@ pub(super) fn torn(evidence: &Evidence) -> Vec<Problem> {
             .oxkeeper(&format!("doctor --fix --yes --only log-torn {}", quoted(target)))
     };
     noted(evidence, |data, note| match note {
-        Note::CutTornTail { path, offset, len_before } => {
+        Note::CutTornTail { path, offset, len_before, .. } => {
             let what = format!(
                 "it ends in a partial record at offset {offset}; the file has {len_before} bytes. \
                  No acknowledged write is lost, but Java may refuse to start"

@@ -6,13 +6,11 @@ use std::sync::Arc;
 use std::time::{Instant, UNIX_EPOCH};
 
 use bounded::Limit;
-use proto::jute::Limits;
-use storage::vfs::{OsVfs, Vfs};
+use storage::vfs::{OsVfs, OverlayVfs, Vfs};
 use storage::{DataDirs, EpochError, EpochStore, NamedFile, State, StateFile};
 
 use super::disk::Disk;
 use super::history::History;
-use super::overlay_vfs::OverlayVfs;
 use super::process::Process;
 use super::recent_txns::RecentTxns;
 use crate::system::{is_server, owner_and_mode, user_of};
@@ -22,8 +20,6 @@ const PID_FILE: &str = "zookeeper_server.pid";
 pub(crate) const MEMORY_PER_SNAPSHOT_BYTE: u64 = 3;
 /// The approximate ratio of a tree's memory to the size of its compressed snapshot.
 pub(crate) const MEMORY_PER_COMPRESSED_BYTE: u64 = 12;
-/// Above any node size that a server accepts, yet small enough to scan for records.
-const READ_MAX_BYTES: usize = 16 << 20;
 const FOLDERS_MAX: usize = 3;
 const FILES_MAX: usize = 5000;
 
@@ -95,7 +91,6 @@ impl DataFiles {
         until: Instant,
     ) -> Self {
         let dirs = dirs.deduplicated(&OsVfs);
-        let limits = Limits::new(READ_MAX_BYTES);
         let snapshots = storage::snapshots(&OsVfs, &dirs.snap_dir()).unwrap_or_default();
         let user = user_of(&dirs.data_dir).or_else(|| user_of(&dirs.data_log_dir));
         let mut files = Vec::new();
@@ -108,7 +103,7 @@ impl DataFiles {
         let history = match reason_not_to_replay(&snapshots, &files, available_bytes) {
             _ if is_new => History::None,
             Some(reason) => History::Unknown(reason),
-            None => History::recover(&dirs, limits, until),
+            None => History::recover(&dirs, until),
         };
         let state = read_state(&dirs);
         DataFiles {
@@ -121,7 +116,7 @@ impl DataFiles {
             epoch_error: epoch_error(&dirs, &history, state),
             set_aside: set_aside_reasons(&dirs),
             state,
-            recent: RecentTxns::read(&dirs.log_dir(), limits, until),
+            recent: RecentTxns::read(&dirs.log_dir(), until),
             snapshots,
             user,
             history,

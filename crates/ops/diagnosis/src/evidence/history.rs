@@ -4,17 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
-use proto::jute::Limits;
 use proto::path::QUOTA;
 use proto::{AclList, EphemeralRules, SessionId, Txn, TxnRecord, Zxid};
 use storage::snapshot::{SnapshotNode, SnapshotTail};
-use storage::vfs::Vfs;
+use storage::vfs::{OverlayVfs, Vfs};
 use storage::{DataDirs, Recovered, RecoveryError, RecoveryOptions, RecoverySink, recover};
 use tree::quota::{STATS_NAME, StatsTrack, stats_path};
 use tree::{DataTree, Loader, Options, Watches};
 
 use super::contents::Contents;
-use super::overlay_vfs::OverlayVfs;
 
 /// The number of nodes or transactions between deadline checks.
 const CLOCK_EVERY: u64 = 4096;
@@ -34,9 +32,9 @@ pub enum History {
 
 impl History {
     /// Recovers as a server does, without changing a file.
-    pub(super) fn recover(dirs: &DataDirs, limits: Limits, until: Instant) -> Self {
+    pub(super) fn recover(dirs: &DataDirs, until: Instant) -> Self {
         let vfs: Arc<dyn Vfs> = Arc::new(OverlayVfs::default());
-        let options = RecoveryOptions { limits, ..RecoveryOptions::default() };
+        let options = RecoveryOptions::default();
         let mut replay = Replay::new(until);
         match recover(&vfs, dirs, &options, &mut replay) {
             _ if replay.is_late => {

@@ -16,7 +16,6 @@ mod machine;
 mod member;
 mod member_certificates;
 mod one_server;
-mod overlay_vfs;
 mod parallel;
 mod process;
 mod protection;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Instant;
 
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{SessionId, TxnHeader, Zxid};
 use storage::log::LogReader;
 use storage::vfs::OsVfs;
@@ -24,13 +24,13 @@ pub struct RecentTxns {
 
 impl RecentTxns {
     /// Reads the newest logs. Damage just ends a file here; recovery reports it.
-    pub(super) fn read(log_dir: &Path, limits: Limits, until: Instant) -> Self {
+    pub(super) fn read(log_dir: &Path, until: Instant) -> Self {
         let mut recent = RecentTxns::default();
         let logs = storage::logs(&OsVfs, log_dir).unwrap_or_default();
         let from = logs.len().saturating_sub(FILES_MAX);
         let mut latest_ms = i64::MIN;
         for log in &logs[from..] {
-            let Ok(mut reader) = LogReader::open(&OsVfs, &log.path, limits) else { continue };
+            let Ok(mut reader) = LogReader::open(&OsVfs, &log.path) else { continue };
             while let Ok(Some(record)) = reader.next() {
                 let Ok(header) = TxnHeader::decode(&mut Reader::new(record.txn)) else { break };
                 recent.add(&header, latest_ms);

@@ -43,6 +43,7 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
             overwrite: query.overwrite,
             may_read: &|path, acl| caller.access.may_read(path, acl),
             memory: &caller.memory,
+            reply_bytes: caller.access.request_max_bytes(),
         };
         let mut response = json_response(&undelete.run(history, snap_dir, &caller.client)?);
         let is_change = !query.list && !query.dry_run;

@@ -298,7 +298,7 @@ impl Access {
 
     /// The size limit of a request to this server (`jute.maxbuffer`).
     pub fn request_max_bytes(&self) -> usize {
-        self.server.history().files().limits.max_buffer_bytes
+        self.config().limits.jute_max_buffer_bytes as usize
     }
 
     /// The port that the request came to.

@@ -280,7 +280,7 @@ impl Links {
         self.shared.status.set_leader(leader);
         let mut role = self.role();
         let masters = self.topology().masters(config, leader);
-        let settings = self.topology().leader_link(config, self.shared.limits, leader);
+        let settings = self.topology().leader_link(config, leader);
         let started = match settings {
             Some(mut settings) => {
                 settings.masters = masters.iter().flat_map(|(_, at)| at.clone()).collect();

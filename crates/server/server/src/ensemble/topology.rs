@@ -251,7 +251,6 @@ impl Topology {
     pub(crate) fn leader_link(
         &self,
         config: &Config,
-        limits: Limits,
         leader: ServerId,
     ) -> Option<LeaderLinkSettings> {
         let ensemble = &config.ensemble;
@@ -267,7 +266,6 @@ impl Topology {
         settings.tls.clone_from(&self.tls);
         settings.sasl.clone_from(&self.sasl);
         settings.tracked_packets_max = ensemble.tuning.tracked_packets_max;
-        settings.limits = limits;
         Some(settings)
     }
 }

@@ -5,11 +5,12 @@
 
 use std::fmt;
 use std::net::IpAddr;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use config::Config;
 use peer::LogBatch;
 use peer::auth::Rules;
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{Id, OpCode, SessionId, Txn, TxnHeader, TxnRecord};
 use tracing::{error, info};
 
@@ -17,6 +18,24 @@ use crate::system::user_name;
 
 /// The target of audit events.
 pub const AUDIT_TARGET: &str = "audit";
+
+/// The outputs that are too far behind with audit records. They belong to the process, as the
+/// subscriber does.
+static BLOCKED_OUTPUTS: AtomicUsize = AtomicUsize::new(0);
+
+/// Reports that an output has fallen too far behind, or has caught up again. Meanwhile the writes of
+/// this server's clients wait.
+pub fn report_audit_output(is_blocked: bool) {
+    if is_blocked {
+        BLOCKED_OUTPUTS.fetch_add(1, Relaxed);
+    } else {
+        BLOCKED_OUTPUTS.fetch_sub(1, Relaxed);
+    }
+}
+
+pub(crate) fn is_blocked() -> bool {
+    BLOCKED_OUTPUTS.load(Relaxed) > 0
+}
 
 /// The result of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -126,7 +145,6 @@ impl Deletions {
     pub(crate) fn collect(
         &mut self,
         batch: &LogBatch,
-        limits: Limits,
         ephemerals: impl Fn(SessionId) -> Vec<String>,
     ) {
         for (_, record) in batch.records() {
@@ -134,9 +152,8 @@ impl Deletions {
             if !TxnHeader::decode(&mut Reader::new(record)).is_ok_and(closes) {
                 continue;
             }
-            let mut reader = Reader::with_limits(record, limits);
             let Ok(TxnRecord { header, txn: Txn::CloseSession { paths }, .. }) =
-                TxnRecord::decode(&mut reader)
+                TxnRecord::decode(&mut Reader::new(record))
             else {
                 continue;
             };

@@ -169,7 +169,7 @@ impl LogThread {
         self.shared.metrics.taken(batch, &self.shared.clock);
         if self.shared.config.audit.enabled {
             let ephemerals = |session| self.shared.tree().ephemerals(session).collect();
-            self.deletions.collect(batch, self.shared.limits, ephemerals);
+            self.deletions.collect(batch, ephemerals);
         }
         let started = Instant::now();
         for (zxid, bytes) in batch.records() {

@@ -20,7 +20,7 @@ use crate::shared::Shared;
 
 /// The files of a server in `dirs`.
 pub(crate) fn files(config: &Config, vfs: Arc<dyn Vfs>, dirs: DataDirs, seed: u64) -> Files {
-    settings::files(config, settings::limits(config), vfs, dirs, seed, tree_builder::feed)
+    settings::files(config, vfs, dirs, seed, tree_builder::feed)
 }
 
 /// Session ids begin at the wall clock, so that none repeats after a restart.

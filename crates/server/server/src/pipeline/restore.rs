@@ -172,7 +172,7 @@ fn read(
     seed: u64,
 ) -> Result<Uploaded, RestoreError> {
     let name = Path::new("the uploaded snapshot");
-    let mut reader = SnapshotReader::from_stream(stream, name, shared.limits)?;
+    let mut reader = SnapshotReader::from_stream(stream, name)?;
     let mut loader = Loader::new(settings::tree(&shared.config, seed), reader.acls());
     let sessions = reader.sessions().to_vec();
     while let Some(node) = reader.next_node()? {

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{AclList, SessionId, TxnRecord, Zxid};
 use storage::log::{LogOptions, LogReader, Tail};
 use storage::snapshot::{
@@ -14,9 +14,6 @@ use storage::{DataDirs, Incoming, RecoveryOptions, RecoverySink, recover, snapsh
 use tree::{DataTree, Loader, Watches};
 
 use super::wire::options;
-
-/// Small, so that records and nodes reach it.
-const LIMITS: Limits = Limits { max_buffer_bytes: 1 << 16, extra_bytes: 0 };
 
 /// A transaction log. Records follow each other, end before the file does and are the same when the
 /// file is truncated after the last of them.
@@ -33,14 +30,14 @@ pub fn log(input: &[u8]) {
 
 /// The records' zxids and the end of the last; `None` when the file is refused.
 fn read_log(vfs: &MemVfs, path: &Path) -> Option<(Vec<Zxid>, u64)> {
-    let mut reader = LogReader::open(vfs, path, LIMITS).ok()?;
+    let mut reader = LogReader::open(vfs, path).ok()?;
     let mut zxids = Vec::new();
     let mut offset = 0;
     while let Some(record) = reader.next().ok()? {
         assert!(record.offset > offset, "records overlap");
         offset = record.offset;
         zxids.push(record.zxid);
-        let _ = TxnRecord::decode(&mut Reader::with_limits(record.txn, LIMITS));
+        let _ = TxnRecord::decode(&mut Reader::new(record.txn));
     }
     match reader.tail() {
         Some(Tail::Clean { offset } | Tail::Torn { offset } | Tail::Resumed { offset }) => {
@@ -59,7 +56,7 @@ pub fn snapshot(input: &[u8]) {
     let path = dir.join(snapshot_name(Zxid(1), compression(*first)));
     vfs.put(&path, bytes);
     let looks_valid = is_valid_snapshot(&vfs, &path);
-    let Ok(mut reader) = SnapshotReader::open(&vfs, &path, LIMITS) else { return };
+    let Ok(mut reader) = SnapshotReader::open(&vfs, &path) else { return };
     let mut loader = Loader::new(options(), reader.acls());
     let mut is_tree = true;
     loop {
@@ -102,13 +99,13 @@ pub fn learner_stream(input: &[u8]) {
 fn relay(mut input: &[u8]) -> Option<Vec<u8>> {
     let (dirs, vfs) = (DataDirs::new("/data"), Arc::new(MemVfs::new()) as Arc<dyn Vfs>);
     dirs.prepare(&*vfs, true).expect("a folder in memory");
-    let options = RecoveryOptions { limits: LIMITS, ..RecoveryOptions::default() };
+    let options = RecoveryOptions::default();
     let log = LogOptions::default();
     let incoming =
         Incoming::receive(&vfs, &dirs, Zxid(1), &options, log, &mut input, &mut |_| {}).ok()?;
     incoming.install().expect("a snapshot in memory");
     let mut sent = Vec::new();
-    send_snapshot(&*vfs, &dirs.snap_dir(), Zxid(1), LIMITS, &mut sent)
+    send_snapshot(&*vfs, &dirs.snap_dir(), Zxid(1), &mut sent)
         .unwrap_or_else(|error| panic!("what was taken over cannot be sent: {error}"));
     Some(sent)
 }
@@ -125,7 +122,7 @@ pub fn recovery(input: &[u8]) {
         memory.put(dirs.log_dir().join("log.1"), log);
     }
     let vfs: Arc<dyn Vfs> = Arc::new(memory);
-    let options = RecoveryOptions { limits: LIMITS, ..RecoveryOptions::default() };
+    let options = RecoveryOptions::default();
     let mut first = Sink::default();
     match recover(&vfs, &dirs, &options, &mut first) {
         Err(error) => assert!(!error.to_string().is_empty()),

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use proto::jute::{Limits, Put};
+use proto::jute::Put;
 use proto::{
     Acl, AclList, ConnectRequest, CreateKind, CreateTxn, Data, Id, OpCode, SessionId,
     StatPersisted, Txn, TxnDigest, TxnHeader, TxnRecord, Zxid, perms,
@@ -299,8 +299,7 @@ pub fn learner_streams() -> Vec<Vec<u8>> {
     let dir = DataDirs::new("/data").snap_dir();
     memory.put(dir.join("snapshot.1"), &snapshot_of(0, &SnapshotTail::default()));
     let mut stream = Vec::new();
-    send_snapshot(&memory, &dir, Zxid(1), Limits::default(), &mut stream)
-        .expect("a snapshot in memory");
+    send_snapshot(&memory, &dir, Zxid(1), &mut stream).expect("a snapshot in memory");
     let followed = [&stream[..], &[0, 0, 0, 10]].concat();
     vec![stream, followed]
 }

@@ -114,7 +114,7 @@ pub fn zero_last_page(log: &Path) {
 /// Changes a value in the newest snapshot and gives it right checksums.
 pub fn edit_snapshot(dir: &Path, forges_digest: bool) {
     let snapshot = files::snapshots(dir).unwrap().pop().unwrap();
-    let mut reader = SnapshotReader::open(&OsVfs, &snapshot.path, Default::default()).unwrap();
+    let mut reader = SnapshotReader::open(&OsVfs, &snapshot.path).unwrap();
     let (vfs, folder) = (std::sync::Arc::new(OsVfs), snapshot.path.parent().unwrap());
     let (sessions, acls) = (reader.sessions(), reader.acls());
     let mut writer = SnapshotWriter::create(

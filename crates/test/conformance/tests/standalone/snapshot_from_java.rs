@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use std::sync::Arc;
 use std::time::Duration;
 
-use proto::jute::{Limits, Put};
+use proto::jute::Put;
 use proto::{Acl, Id, Zxid};
 use storage::log::LogOptions;
 use storage::snapshot::{SnapshotReader, send_snapshot};
@@ -117,9 +117,8 @@ fn what_a_java_leader_sends_is_what_we_send_from_our_file_of_it() {
     assert_eq!(receive(&mut tee.input).0, NEWLEADER, "nothing behind the snapshot was taken");
     assert_eq!(incoming.install().unwrap(), zxid);
 
-    let limits = Limits::default();
     let path = storage::snapshots(&*vfs, &dirs.snap_dir()).unwrap().remove(0).path;
-    let mut file = SnapshotReader::open(&*vfs, &path, limits).unwrap();
+    let mut file = SnapshotReader::open(&*vfs, &path).unwrap();
     assert_eq!(file.sessions().len(), 1);
     assert!(file.acls().len() >= 2, "ours and that of /zookeeper/config");
     let mut paths = Vec::new();
@@ -129,6 +128,6 @@ fn what_a_java_leader_sends_is_what_we_send_from_our_file_of_it() {
     file.finish().unwrap();
     assert!(paths.len() > 303 && paths.contains(&"/mine/n299".to_owned()), "{}", paths.len());
     let mut ours = Vec::new();
-    send_snapshot(&*vfs, &dirs.snap_dir(), zxid, limits, &mut ours).unwrap();
+    send_snapshot(&*vfs, &dirs.snap_dir(), zxid, &mut ours).unwrap();
     assert!(ours == tee.seen, "{} and {} bytes", ours.len(), tee.seen.len());
 }

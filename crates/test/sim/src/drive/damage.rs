@@ -101,8 +101,8 @@ impl Drive {
 
     /// Only records that were acknowledged: the loss of others is no damage.
     fn damage_log(&self, damage: Damage, rng: &mut Rng) -> Option<PathBuf> {
-        let (dir, limits) = (self.files.dirs.log_dir(), self.files.recovery.limits);
-        let mut chain = LogChain::open(&self.vfs, &dir, Zxid::ZERO, limits).ok()?;
+        let dir = self.files.dirs.log_dir();
+        let mut chain = LogChain::open(&self.vfs, &dir, Zxid::ZERO).ok()?;
         let mut records = Vec::new();
         while let Ok(Some((path, record))) = chain.next() {
             if record.zxid <= self.record.end() {

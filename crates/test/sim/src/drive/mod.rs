@@ -174,8 +174,7 @@ impl Drive {
 
     /// Removes what the newest snapshots do not need.
     pub(crate) fn purge(&self, kept: usize) -> storage::Result<usize> {
-        let (vfs, limits) = (&self.vfs, self.files.recovery.limits);
-        storage::purge(vfs, &self.files.dirs, kept, limits).map(|removed| removed.len())
+        storage::purge(&self.vfs, &self.files.dirs, kept).map(|removed| removed.len())
     }
 }
 

@@ -59,8 +59,8 @@ impl Drive {
     }
 
     fn logged(&self, after: Zxid) -> storage::Result<Vec<Entry>> {
-        let (dir, limits) = (self.files.dirs.log_dir(), self.files.recovery.limits);
-        let mut chain = LogChain::open(&self.vfs, &dir, after, limits)?;
+        let dir = self.files.dirs.log_dir();
+        let mut chain = LogChain::open(&self.vfs, &dir, after)?;
         let mut entries = Vec::new();
         while let Some((_, record)) = chain.next()? {
             if record.zxid > after {

@@ -33,7 +33,7 @@ const PROMPT: &str = "\
 - Enter an ABSOLUTE path to print the immediate subtree of a node. Path must start with '/'.";
 
 /// Runs the tool with its arguments and returns its exit code.
-pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
+pub fn run(words: &[String], _: Settings, console: &mut Console<'_>) -> u8 {
     let args = match GRAMMAR.parse(words) {
         Ok(args) => args,
         Err(error) => {
@@ -43,11 +43,11 @@ pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u
             return 2;
         }
     };
-    let result = compare(&args, settings, console);
+    let result = compare(&args, console);
     finish(result, console)
 }
 
-fn compare(args: &Arguments, settings: Settings, console: &mut Console<'_>) -> Result<(), Failure> {
+fn compare(args: &Arguments, console: &mut Console<'_>) -> Result<(), Failure> {
     let number = |option| {
         let text = args.value(option).unwrap_or_default();
         text.parse::<i32>()
@@ -56,8 +56,7 @@ fn compare(args: &Arguments, settings: Settings, console: &mut Console<'_>) -> R
     let bytes_max = number("b")?;
     let nodes_max = number("n")?;
     console.line("Successfully parsed options!");
-    let mut load =
-        |option| Side::load(Path::new(args.value(option).unwrap_or_default()), settings, console);
+    let mut load = |option| Side::load(Path::new(args.value(option).unwrap_or_default()), console);
     let left = load("l")?;
     let right = load("r")?;
     left.print(console);
@@ -94,9 +93,9 @@ struct Entry {
 }
 
 impl Side {
-    fn load(path: &Path, settings: Settings, console: &mut Console<'_>) -> Result<Self, Failure> {
+    fn load(path: &Path, console: &mut Console<'_>) -> Result<Self, Failure> {
         let started = Instant::now();
-        let znodes = Znodes::load(path, settings.limits, false)?;
+        let znodes = Znodes::load(path, false)?;
         console.line(format_args!(
             "Deserialized snapshot in {} in {:.6} seconds",
             path.file_name().unwrap_or_default().display(),

@@ -18,12 +18,12 @@ const CONFLICTING_OPTIONS: &str =
     "Cannot specify both data dump (-d) and json mode (-json) in same call";
 
 /// Runs the tool with its arguments and returns its exit code.
-pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
-    let result = show(words, settings, console);
+pub fn run(words: &[String], _: Settings, console: &mut Console<'_>) -> u8 {
+    let result = show(words, console);
     finish(result, console)
 }
 
-fn show(words: &[String], settings: Settings, console: &mut Console<'_>) -> Result<(), Failure> {
+fn show(words: &[String], console: &mut Console<'_>) -> Result<(), Failure> {
     let is_option = |word: &&String| matches!(word.as_str(), "-d" | "-json");
     let options = words.iter().take_while(is_option).count();
     let (options, files) = words.split_at(options);
@@ -33,9 +33,9 @@ fn show(words: &[String], settings: Settings, console: &mut Console<'_>) -> Resu
     check_file(path)?;
     match (has("-d"), has("-json")) {
         (true, true) => return Err(Failure::invocation(CONFLICTING_OPTIONS)),
-        (_, true) => json::print(&Znodes::load(path, settings.limits, false)?, console),
+        (_, true) => json::print(&Znodes::load(path, false)?, console),
         (shows_data, false) => {
-            let znodes = Znodes::load(path, settings.limits, shows_data)?;
+            let znodes = Znodes::load(path, shows_data)?;
             print(&znodes, shows_data, path, console);
         }
     }

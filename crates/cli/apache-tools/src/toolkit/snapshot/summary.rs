@@ -20,20 +20,16 @@ starting node's and it's children's stats, 2 ads another level and so on. This O
 level of details displayed, NOT the calculation.";
 
 /// Runs the tool with its arguments and returns its exit code.
-pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
-    let result = summarize(words, settings, console);
+pub fn run(words: &[String], _: Settings, console: &mut Console<'_>) -> u8 {
+    let result = summarize(words, console);
     finish(result, console)
 }
 
-fn summarize(
-    words: &[String],
-    settings: Settings,
-    console: &mut Console<'_>,
-) -> Result<(), Failure> {
+fn summarize(words: &[String], console: &mut Console<'_>) -> Result<(), Failure> {
     let usage = || Failure::invocation(USAGE);
     let [file, start, depth_max] = words else { return Err(usage()) };
     let depth_max: i32 = depth_max.parse().map_err(|_| usage())?;
-    let znodes = Znodes::load(Path::new(file), settings.limits, false)?;
+    let znodes = Znodes::load(Path::new(file), false)?;
     let first = znodes
         .find(start)
         .ok_or_else(|| Failure::runtime(format!("there is no node {start} in snapshot {file}")))?;

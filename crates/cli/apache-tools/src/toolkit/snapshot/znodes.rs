@@ -5,7 +5,6 @@ use std::path::Path;
 
 use foldhash::fast::FixedState;
 use hashbrown::HashTable;
-use proto::jute::Limits;
 use proto::path::QUOTA;
 use proto::{SessionId, StatPersisted};
 use storage::snapshot::{SnapshotNode, SnapshotReader};
@@ -65,9 +64,9 @@ impl Znode {
 
 impl Znodes {
     /// Reads a snapshot; the suffix of its name says how it is compressed.
-    pub(super) fn load(path: &Path, limits: Limits, keeps_data: bool) -> Result<Self, Failure> {
+    pub(super) fn load(path: &Path, keeps_data: bool) -> Result<Self, Failure> {
         let unreadable = |error: storage::Error| Failure::runtime(error.to_string());
-        let mut reader = SnapshotReader::open(&OsVfs, path, limits).map_err(unreadable)?;
+        let mut reader = SnapshotReader::open(&OsVfs, path).map_err(unreadable)?;
         let mut znodes = Znodes { sessions: reader.sessions().to_vec(), ..Znodes::default() };
         while let Some(node) = reader.next_node().map_err(unreadable)? {
             if !znodes.add(&node, keeps_data) {

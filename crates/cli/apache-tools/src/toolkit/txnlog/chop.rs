@@ -18,13 +18,13 @@ Usage: LogChopper zxid_to_chop_to txn_log_to_chop chopped_filename
     from it up to (and including) the given zxid into chopped_filename.";
 
 /// `LogChopper`: as `-c` of the toolkit, into a file of any name, and with an exit code.
-pub fn run(words: &[String], settings: Settings, console: &mut Console<'_>) -> u8 {
+pub fn run(words: &[String], _: Settings, console: &mut Console<'_>) -> u8 {
     let [zxid, log, target] = words else {
         console.line(USAGE);
         console.flush();
         return INVALID;
     };
-    let is_done = chop_to(zxid, log.as_ref(), target.as_ref(), settings, console);
+    let is_done = chop_to(zxid, log.as_ref(), target.as_ref(), console);
     let is_done = is_done.unwrap_or_else(|reason| {
         console.line(format_args!("Got exception: {reason}"));
         false
@@ -40,7 +40,6 @@ fn chop_to(
     zxid: &str,
     log: &Path,
     target: &Path,
-    settings: Settings,
     console: &mut Console<'_>,
 ) -> Result<bool, String> {
     let refused = |path: &Path, error: &io::Error| {
@@ -55,7 +54,7 @@ fn chop_to(
     File::create(target).map_err(|error| refused(target, &error))?;
     let number = config::decode_long(zxid);
     let zxid = number.map(Zxid).ok_or_else(|| format!("For input string: \"{zxid}\""))?;
-    copy(log, target, zxid, settings, console).map_err(|damage| damage.to_string())
+    copy(log, target, zxid, console).map_err(|damage| damage.to_string())
 }
 
 /// Copies a log up to and including a zxid (`LogChopper`) into a file beside it.
@@ -67,7 +66,6 @@ pub(super) fn chop(
     path: &Path,
     zxid: &str,
     is_strict: bool,
-    settings: Settings,
     console: &mut Console<'_>,
 ) -> Result<(), Failure> {
     let zxid = config::decode_long(zxid).filter(|zxid| *zxid >= 0).map(Zxid).ok_or_else(|| {
@@ -76,7 +74,7 @@ pub(super) fn chop(
         ))
     })?;
     let target = path.with_file_name(format!("{}.chopped{}", name(path), zxid.0));
-    let copied = copy(path, &target, zxid, settings, console);
+    let copied = copy(path, &target, zxid, console);
     match &copied {
         Ok(true) => return Ok(()),
         Ok(false) => console.line(format_args!("Got exception: Failed to chop {}", name(path))),
@@ -91,15 +89,9 @@ pub(super) fn chop(
 }
 
 /// Whether something was left out.
-fn copy(
-    path: &Path,
-    target: &Path,
-    zxid: Zxid,
-    settings: Settings,
-    console: &mut Console<'_>,
-) -> Result<bool, Damage> {
+fn copy(path: &Path, target: &Path, zxid: Zxid, console: &mut Console<'_>) -> Result<bool, Damage> {
     let dates = DateFormatter::system();
-    let mut frames = Frames::open(path, settings.limits)?;
+    let mut frames = Frames::open(path)?;
     let mut out = BufWriter::with_capacity(256 << 10, File::create(target)?);
     let header = frames.header()?;
     if !header.is_log() {
@@ -117,7 +109,7 @@ fn copy(
         if stored != right {
             return Err(Damage::Checksum(stored, right));
         }
-        let found = describe(frames.payload(), settings.limits, &dates)?.zxid;
+        let found = describe(frames.payload(), &dates)?.zxid;
         if !frames.has_end_mark()? {
             console.line("Last transaction was partial.");
             return Err(Damage::Partial);

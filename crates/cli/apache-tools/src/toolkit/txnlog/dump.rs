@@ -31,8 +31,7 @@ pub(super) fn dump(
     let unreadable = |damage: Damage| {
         Failure::runtime(format!("{} cannot be read further: {}", path.display(), damage.reason()))
     };
-    let mut frames =
-        Frames::open(path, settings.limits).map_err(|error| unreadable(error.into()))?;
+    let mut frames = Frames::open(path).map_err(|error| unreadable(error.into()))?;
     let header = frames.header().map_err(unreadable)?;
     if !header.is_log() {
         return Err(Failure::invocation(format!("Invalid magic number for {}", name(path))));
@@ -41,7 +40,7 @@ pub(super) fn dump(
     let mut repair = target
         .map(|target| Repair::begin(target, header, settings.preallocate_bytes))
         .transpose()?;
-    let printer = Printer { settings, dates: DateFormatter::system() };
+    let printer = Printer { dates: DateFormatter::system() };
     let mut count = 0;
     while frames.advance().map_err(unreadable)? {
         let mut checksum = frames.checksum();
@@ -73,13 +72,12 @@ pub(super) fn dump(
 }
 
 struct Printer {
-    settings: Settings,
     dates: DateFormatter,
 }
 
 impl Printer {
     fn print(&self, note: &str, frames: &Frames, console: &mut Console<'_>) -> Result<(), Damage> {
-        let line = describe(frames.payload(), self.settings.limits, &self.dates)?;
+        let line = describe(frames.payload(), &self.dates)?;
         let end = if line.text.ends_with('\n') { "" } else { "\n" };
         console.print(format_args!("{note}{}{end}", line.text));
         Ok(())

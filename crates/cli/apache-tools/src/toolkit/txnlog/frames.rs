@@ -1,14 +1,15 @@
 //! Reads a transaction log frame by frame, damaged ones included.
 
 use std::fs::File;
-use std::io::{self, BufReader, Read};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
 
-use proto::jute::Limits;
 use simd_adler32::adler32;
 
 pub(super) const HEADER_LEN: usize = 16;
 const MAGIC: [u8; 4] = *b"ZKLG";
+/// Java's tool reads records up to this length by default. A longer one has to end where it says.
+const USUAL_MAX_BYTES: i32 = 2 * 0xf_ffff;
 
 /// Why a log cannot be read further. The texts are those of Java's exceptions.
 #[derive(Debug)]
@@ -93,20 +94,14 @@ impl Header {
 #[derive(Debug)]
 pub(super) struct Frames {
     input: BufReader<File>,
-    length_max: usize,
     checksum: i64,
     payload: Vec<u8>,
 }
 
 impl Frames {
-    pub(super) fn open(path: &Path, limits: Limits) -> io::Result<Self> {
+    pub(super) fn open(path: &Path) -> io::Result<Self> {
         let input = BufReader::with_capacity(256 << 10, File::open(path)?);
-        Ok(Frames {
-            input,
-            length_max: limits.record_max_bytes(),
-            checksum: 0,
-            payload: Vec::new(),
-        })
+        Ok(Frames { input, checksum: 0, payload: Vec::new() })
     }
 
     pub(super) fn header(&mut self) -> Result<Header, Damage> {
@@ -131,10 +126,21 @@ impl Frames {
         self.input.read_exact(&mut length)?;
         self.checksum = i64::from_be_bytes(checksum);
         let length = i32::from_be_bytes(length);
-        let within = usize::try_from(length).ok().filter(|length| *length <= self.length_max);
-        self.payload.resize(within.ok_or(Damage::Length(length))?, 0);
+        if length < 0 || (length > USUAL_MAX_BYTES && !self.has_end_mark_after(length)?) {
+            return Err(Damage::Length(length));
+        }
+        self.payload.resize(length as usize, 0);
         self.input.read_exact(&mut self.payload)?;
         Ok(())
+    }
+
+    /// Looks ahead, and returns to where it was.
+    fn has_end_mark_after(&mut self, length: i32) -> io::Result<bool> {
+        let position = self.input.stream_position()?;
+        self.input.seek_relative(length.into())?;
+        let has_mark = self.input.fill_buf()?.starts_with(b"B");
+        self.input.seek(SeekFrom::Start(position))?;
+        Ok(has_mark)
     }
 
     /// The transaction of the record.

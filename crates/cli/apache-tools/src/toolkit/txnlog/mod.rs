@@ -65,7 +65,7 @@ fn run_as(is_strict: bool, words: &[String], settings: Settings, console: &mut C
     }
     let path = Path::new(file);
     let result = check_readable(path).and_then(|()| match args.value("z") {
-        Some(zxid) if args.has("c") => chop::chop(path, zxid, is_strict, settings, console),
+        Some(zxid) if args.has("c") => chop::chop(path, zxid, is_strict, console),
         _ => {
             let mode = dump::Mode {
                 recovers: args.has("r"),

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use proto::jute::{Limits, Reader};
+use proto::jute::Reader;
 use proto::{Acl, OpCode, TxnHeader, Zxid};
 
 use super::frames::Damage;
@@ -17,12 +17,8 @@ pub(super) struct TxnText {
 }
 
 /// Decodes and formats a record.
-pub(super) fn describe(
-    payload: &[u8],
-    limits: Limits,
-    dates: &DateFormatter,
-) -> Result<TxnText, Damage> {
-    let mut r = Reader::with_limits(payload, limits);
+pub(super) fn describe(payload: &[u8], dates: &DateFormatter) -> Result<TxnText, Damage> {
+    let mut r = Reader::new(payload);
     let header = TxnHeader::decode(&mut r)?;
     let details = details(header.op, &mut r)?;
     let text = format!(

@@ -3,6 +3,7 @@
 mod system;
 mod write_behind;
 
+use std::fmt::Debug;
 use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::ops::Range;
@@ -103,11 +104,20 @@ impl Vfs for OsVfs {
     }
 
     fn lock(&self, path: &Path, holder: &str) -> io::Result<Lock> {
-        Ok(match system::lock(path, holder)? {
-            Some(guard) => Lock::Held(Box::new(guard)),
-            // The holder's file may be unreadable for this user.
-            None => Lock::Taken(fs::read_to_string(path).unwrap_or_default()),
-        })
+        Ok(describe_lock(path, system::lock(path, holder)?))
+    }
+}
+
+/// As [`Vfs::lock`], but no file is created or written.
+pub(super) fn lock_without_writing(path: &Path) -> io::Result<Lock> {
+    Ok(describe_lock(path, system::lock_without_writing(path)?))
+}
+
+fn describe_lock(path: &Path, guard: Option<impl Debug + Send + Sync + 'static>) -> Lock {
+    match guard {
+        Some(guard) => Lock::Held(Box::new(guard)),
+        // The holder's file may be unreadable for this user.
+        None => Lock::Taken(fs::read_to_string(path).unwrap_or_default()),
     }
 }
 
@@ -157,7 +167,11 @@ impl VfsFile for OsFile {
     }
 
     fn allocate(&mut self, offset: u64, len: u64) -> io::Result<()> {
-        system::allocate(&self.file, offset, len)
+        let len_before = self.len()?;
+        system::allocate(&self.file, offset, len).inspect_err(|_| {
+            // ext4 keeps the blocks that it has got. The first error is the one to report.
+            let _ = self.file.set_len(len_before);
+        })
     }
 
     fn len(&self) -> io::Result<u64> {
@@ -166,6 +180,10 @@ impl VfsFile for OsFile {
 
     fn data_ranges(&self, offset: u64) -> io::Result<Vec<Range<u64>>> {
         system::data_ranges(&self.file, offset)
+    }
+
+    fn free_bytes(&self) -> Option<u64> {
+        system::free_bytes(&self.file)
     }
 
     fn uncache(&self, part: Range<u64>) {

@@ -46,6 +46,11 @@ pub(super) fn allocate(file: &File, offset: u64, len: u64) -> io::Result<()> {
     if file.metadata()?.len() < end { file.set_len(end) } else { Ok(()) }
 }
 
+/// The system tells it only by path. A failed preallocation takes no space here.
+pub(super) fn free_bytes(_: &File) -> Option<u64> {
+    None
+}
+
 /// Everything may be data.
 pub(super) fn data_ranges(file: &File, offset: u64) -> io::Result<Vec<Range<u64>>> {
     let whole = offset..file.metadata()?.len();
@@ -94,6 +99,16 @@ pub(super) fn lock(path: &Path, holder: &str) -> io::Result<Option<File>> {
     file.set_len(0)?;
     file.write_all(holder.as_bytes())?;
     Ok(Some(file))
+}
+
+/// As [`lock`], if the file exists.
+pub(super) fn lock_without_writing(path: &Path) -> io::Result<Option<Vec<File>>> {
+    match OpenOptions::new().write(true).share_mode(FILE_SHARE_READ).open(path) {
+        Ok(file) => Ok(Some(vec![file])),
+        Err(error) if error.raw_os_error() == Some(ERROR_SHARING_VIOLATION) => Ok(None),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Some(Vec::new())),
+        Err(error) => Err(error),
+    }
 }
 
 pub(super) fn file_id(path: &Path) -> io::Result<FileId> {

@@ -3,11 +3,8 @@
 //! Invariant: every part that `proto` would decode is found, because the permission to change the
 //! limits of tenants depends on it.
 
-use proto::jute::{Error, Limits, Reader};
+use proto::jute::{Error, Reader};
 use proto::{CreateMode, MultiHeader, OpCode};
-
-/// The frame has already been checked against `jute.maxbuffer`.
-const UNLIMITED: Limits = Limits { max_buffer_bytes: i32::MAX as usize, extra_bytes: 0 };
 
 /// A request with a path, or one part of a multi.
 #[derive(Debug, Clone, Copy)]
@@ -27,7 +24,7 @@ impl Part<'_> {
 
     pub(crate) fn creates_ephemeral(&self) -> bool {
         is_create(self.op)
-            && create_flags(&mut Reader::with_limits(self.fields, UNLIMITED)).is_ok_and(|flags| {
+            && create_flags(&mut Reader::new(self.fields)).is_ok_and(|flags| {
                 CreateMode::from_flags(flags).is_some_and(|mode| mode.is_ephemeral())
             })
     }
@@ -36,7 +33,7 @@ impl Part<'_> {
 /// The first field of a body, taken as a path.
 #[inline]
 pub(crate) fn first_path(body: &[u8]) -> Option<&[u8]> {
-    Reader::with_limits(body, UNLIMITED).buffer().ok()?
+    Reader::new(body).buffer().ok()?
 }
 
 /// A request's body from its path on.
@@ -53,7 +50,7 @@ fn bytes_before_path(op: OpCode) -> usize {
 #[inline]
 pub(crate) fn for_each_part<'a>(op: OpCode, body: &'a [u8], mut visit: impl FnMut(Part<'a>)) {
     if matches!(op, OpCode::Multi | OpCode::MultiRead) {
-        let mut reader = Reader::with_limits(body, UNLIMITED);
+        let mut reader = Reader::new(body);
         while let Ok(Some(part)) = next_part(&mut reader) {
             visit(part);
         }

@@ -18,7 +18,6 @@ use self::plan::Plan;
 use super::core::CoreHandle;
 use crate::observe::disk::{DiskStatus, DiskUsage};
 use crate::observe::events::log_event;
-use crate::settings;
 use crate::shared::Shared;
 
 /// How often the disks are checked while nothing is logged; others may fill them.
@@ -165,8 +164,7 @@ impl PurgeThread {
     }
 
     fn purge(&self, retain: usize, oldest_read: impl Fn() -> Option<Zxid>) -> bool {
-        let Shared { config, disk, .. } = &*self.shared;
-        let has_run = purge(config, &self.files.dirs, disk, retain, oldest_read);
+        let has_run = purge(&self.files.dirs, &self.shared.disk, retain, oldest_read);
         // A leader must not plan a sync from purged logs.
         if let Some(first) = self.files.first_logged() {
             self.core.post(Input::Purged { first });
@@ -188,7 +186,7 @@ pub(crate) fn purge_if_full(config: &Config, dirs: &DataDirs, was_full: bool) {
     }
     if is_full && removed > 0 {
         info!("Disk space is short: purging before the start");
-        purge(config, dirs, &disk, usage.snapshots.len() - removed, || None);
+        purge(dirs, &disk, usage.snapshots.len() - removed, || None);
     }
 }
 
@@ -204,7 +202,6 @@ fn purge_replaced(dirs: &DataDirs, disk: &DiskStatus) {
 
 /// Keeps `retain` snapshots. Returns false if it gave way to a reader or to a new history.
 fn purge(
-    config: &Config,
     dirs: &DataDirs,
     disk: &DiskStatus,
     retain: usize,
@@ -212,8 +209,7 @@ fn purge(
 ) -> bool {
     let run = || {
         let retain = retain.max(RETAIN_MIN);
-        let Some(kept) = storage::oldest_kept(&OsVfs, dirs, retain, settings::limits(config))?
-        else {
+        let Some(kept) = storage::oldest_kept(&OsVfs, dirs, retain)? else {
             return Ok(Some(Vec::new()));
         };
         // Reading that snapshot has taken a while.
@@ -221,8 +217,7 @@ fn purge(
         if !is_unchanged(&kept) || oldest_read().is_some_and(|zxid| zxid < kept.zxid) {
             return Ok(None);
         }
-        let mut removed =
-            storage::remove_before(&OsVfs, dirs, kept.zxid, settings::limits(config))?;
+        let mut removed = storage::remove_before(&OsVfs, dirs, kept.zxid)?;
         // If the leader's snapshot was wrong, the tree that it replaced may be the last right one. That
         // tree goes only when room is needed.
         removed.extend(storage::purge_replaced(&OsVfs, dirs, retain, 1)?);

@@ -11,7 +11,7 @@ use tracing::warn;
 
 /// The locks end when the files are closed. `None` when another process holds one of them.
 pub fn lock(path: &Path, holder: &str) -> io::Result<Option<Vec<File>>> {
-    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let dir = dir_of(path);
     let mut locks = Locks::default();
     if !locks.add(File::open(dir)) {
         return Ok(None);
@@ -44,6 +44,19 @@ pub fn lock(path: &Path, holder: &str) -> io::Result<Option<Vec<File>>> {
         );
     }
     Ok(Some(locks.held))
+}
+
+/// Takes those of the two locks that exist.
+pub fn lock_without_writing(path: &Path) -> io::Result<Option<Vec<File>>> {
+    // NFS locks only a file that is open for writing.
+    let file = OpenOptions::new().write(true).open(path).or_else(|_| File::open(path));
+    let mut locks = Locks::default();
+    let is_free = locks.add(File::open(dir_of(path))) && locks.add(file);
+    Ok(is_free.then_some(locks.held))
+}
+
+fn dir_of(path: &Path) -> &Path {
+    path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 #[derive(Default)]

@@ -18,7 +18,7 @@ use rustix::io::Errno;
 use tracing::{info, warn};
 
 pub(super) use self::kernel::{file_id, set_uncached, sync_data, uncache};
-pub(super) use self::lock::lock;
+pub(super) use self::lock::{lock, lock_without_writing};
 
 pub(super) fn read_at(file: &File, buf: &mut [u8], offset: u64) -> io::Result<usize> {
     file.read_at(buf, offset)
@@ -37,6 +37,12 @@ pub(super) fn allocate(file: &File, offset: u64, len: u64) -> io::Result<()> {
         }
         result => result,
     }
+}
+
+pub(super) fn free_bytes(file: &File) -> Option<u64> {
+    // Some FUSE file systems report zeros for everything.
+    let stats = rustix::fs::fstatvfs(file).ok().filter(|stats| stats.f_blocks > 0)?;
+    Some(stats.f_bavail.saturating_mul(stats.f_frsize))
 }
 
 pub(super) fn data_ranges(file: &File, offset: u64) -> io::Result<Vec<Range<u64>>> {
