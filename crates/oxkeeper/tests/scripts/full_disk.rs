@@ -52,6 +52,33 @@ fn a_start_on_a_full_volume_purges_only_with_autopurge() {
 }
 
 #[test]
+fn a_start_purges_a_volume_that_creates_no_file() {
+    let Some([host]) = cluster() else { return };
+    prepare(&host, "dataDir=/tmp/small snapCount=2");
+    host.root("mount -o remount,nr_inodes=200 small; zkServer.sh start");
+    while !host.run_as("root", "test $(ls small/version-2/snapshot.* | wc -l) -ge 8").is_ok {
+        write(&host, 4);
+    }
+    host.root(&format!(
+        "zkServer.sh stop; cat /dev/zero > small/other || true
+         n=0; while touch small/empty-$n; do n=$((n + 1)); done
+         echo autopurge.purgeInterval=1 >> {HOME}/conf/zoo.cfg
+         zkServer.sh start"
+    ));
+    write(&host, 1);
+}
+
+#[test]
+fn the_padding_of_a_log_leaves_a_small_volume_to_the_snapshots() {
+    let Some([host]) = cluster() else { return };
+    prepare(&host, "dataDir=/tmp/small preAllocSize=7000");
+    host.root("zkServer.sh start");
+    write(&host, 1);
+    let free_kib: u32 = host.root("df --output=avail small | tail -1").trim().parse().unwrap();
+    assert!(free_kib > 7000, "{free_kib} KiB");
+}
+
+#[test]
 fn a_stalled_reader_of_the_logs_does_not_block_writes_under_a_disk_limit() {
     let Some([host]) = cluster() else { return };
     prepare(

@@ -21,6 +21,9 @@ const ZEROS_BATCHES: u64 = 32;
 /// For a larger batch the zeros would cost more than they save.
 const SMALL_BATCH_BYTES: u64 = 64 << 10;
 
+/// Padding takes real space, unlike Java's. It leaves the rest of a nearly full volume to snapshots.
+const PREALLOC_FREE_DIVISOR: u64 = 16;
+
 /// How logs are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogOptions {
@@ -86,6 +89,8 @@ struct Current {
     written_bytes: u64,
     /// The length of the file with its padding.
     allocated_bytes: u64,
+    /// False after a failure, which may have taken all free space for a moment.
+    may_preallocate: bool,
 }
 
 #[derive(Debug)]
@@ -217,6 +222,11 @@ impl LogWriter {
 
     fn poison(&mut self, error: Error) -> Error {
         let (cause, disk_full) = (error.to_string(), error.is_disk_full());
+        if disk_full && let Some(current) = &self.current {
+            // A start would have no room to keep a torn tail. The batch is still in memory, and if this
+            // fails, `reopen_after_failure` repeats it.
+            let _ = cut(&*self.vfs, &current.path, current.durable_bytes);
+        }
         self.failure = Some(Failure { cause, disk_full });
         error
     }
@@ -254,6 +264,7 @@ impl LogWriter {
             durable_bytes: 0,
             written_bytes: 0,
             allocated_bytes: 0,
+            may_preallocate: true,
         };
         current.put(&mut first_block()).map_err(Error::write("write", staged, 0))?;
         current.durable_bytes = HEADER_LEN as u64;
@@ -354,13 +365,18 @@ impl Current {
             None => options.prealloc_bytes,
         };
         let needed = self.durable_bytes + more + PREALLOC_SLACK_BYTES;
-        if step == 0 || needed < self.allocated_bytes {
+        if step == 0 || needed < self.allocated_bytes || !self.may_preallocate {
             return;
         }
-        let steps = (needed - self.allocated_bytes) / step + 1;
-        let grow = steps * step;
-        if self.file.allocate(self.allocated_bytes, grow).is_ok() {
-            self.allocated_bytes += grow;
+        let missing = needed - self.allocated_bytes;
+        let spare = self.file.free_bytes().map_or(u64::MAX, |free| free / PREALLOC_FREE_DIVISOR);
+        let grow = ((missing / step + 1) * step).min(spare - spare % BLOCK_BYTES as u64);
+        if grow <= missing {
+            return;
+        }
+        match self.file.allocate(self.allocated_bytes, grow) {
+            Ok(()) => self.allocated_bytes += grow,
+            Err(_) => self.may_preallocate = false,
         }
     }
 }
