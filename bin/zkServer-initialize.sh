@@ -74,8 +74,9 @@ initialize() {
   touch "$data/initialize"
 }
 
-while [ -n "$1" ]; do
+while [ $# -gt 0 ]; do
   case "$1" in
+    "") ;;
     --configfile) ZOOCFG="$2"; shift ;;
     --configfile=?*) ZOOCFG="${1#*=}" ;;
     --myid) MYID="$2"; shift ;;
@@ -90,4 +91,6 @@ while [ -n "$1" ]; do
   # Nothing is left to shift after an option that lacks its value.
   shift || break
 done
+# An option in the place of the id, such as --help, must not be overlooked.
+case "$MYID" in -[!0-9]*) refuse "--myid needs a number, not $MYID" ;; esac
 initialize

@@ -1,10 +1,17 @@
+//! `oxkeeper accept-data-loss`: shows what would be lost, asks, and cuts the history.
+
 use std::process::ExitCode;
 
 use clap::Args;
-use config::ExitCode as Code;
-use server::Accepted;
+use command_line::{Failure, block_on, prompt, write_stdout};
+use config::Config;
+use server::recover::DataLoss;
+use server::{Accepted, StartError};
 
-use crate::serve;
+use crate::data_owner::run_as_owner;
+use crate::{serve, server_options};
+
+const INTACT: &str = "This server's data is intact. Nothing was changed.\n";
 
 /// Recover a stopped server from damaged or lost data, accepting the loss
 ///
@@ -14,61 +21,75 @@ use crate::serve;
 /// files that it changes in version-2/set-aside, and lets the server start and vote with the rest.
 /// Acknowledged writes may be lost. If most hosts are lost, use `oxkeeper member recover`.
 #[derive(Debug, Args)]
-#[command(after_help = "Example:\n  oxkeeper accept-data-loss conf/zoo.cfg")]
+#[command(after_help = "Examples:
+  oxkeeper accept-data-loss conf/zoo.cfg --dry-run   shows what would be lost
+  oxkeeper accept-data-loss conf/zoo.cfg             shows it, and asks")]
 pub(crate) struct AcceptDataLoss {
-    /// The server's arguments: its configuration file and -Dname=value properties
-    #[arg(
-        required = true,
-        allow_hyphen_values = true,
-        trailing_var_arg = true,
-        value_name = "ARG"
-    )]
-    args: Vec<String>,
+    /// The server's configuration file, or: port dataDir
+    #[arg(required = true, value_name = "CONFIG")]
+    config: Vec<String>,
+    /// A property of the server
+    #[arg(short = 'D', value_name = "NAME=VALUE")]
+    properties: Vec<String>,
+    /// Show the plan, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask
+    #[arg(long, short)]
+    yes: bool,
 }
 
 impl AcceptDataLoss {
     pub(crate) fn run(&self) -> ExitCode {
-        let (properties, args) = serve::split_args(&self.args);
-        if args.is_empty() {
-            return fail(
-                &"missing argument: the server's configuration file",
-                Code::InvalidInvocation,
-            );
-        }
-        let config = match serve::configure(
-            &args,
-            &properties,
-            crate::server_options::port_and_data_dir(&[]),
-        ) {
-            Ok(config) => config,
-            Err(error) => return fail(&error, error.exit_code()),
+        let Err(failure) = self.plan_and_accept() else { return ExitCode::SUCCESS };
+        eprintln!("oxkeeper accept-data-loss: {}", failure.message);
+        ExitCode::from(failure.exit_code.unwrap_or(1))
+    }
+
+    fn plan_and_accept(&self) -> Result<(), Failure> {
+        let config = self.configure()?;
+        run_as_owner(&config)?;
+        let Some(loss) = DataLoss::plan(&config).map_err(failure)? else {
+            return write_stdout(INTACT);
         };
-        match server::recover::accept_data_loss(&config) {
-            Ok(Some(accepted)) => print(&accepted),
-            Ok(None) => println!("This server's data is intact. Nothing was changed."),
-            Err(error) => return fail(&error, error.exit_code()),
+        write_stdout(plan_text(&loss.plan))?;
+        if self.dry_run {
+            return write_stdout("Nothing was changed (--dry-run).\n");
         }
-        ExitCode::SUCCESS
+        if !self.yes {
+            let question = format!("Give up every write after {}", loss.plan.last);
+            block_on(prompt::confirm(&question))?;
+        }
+        match loss.accept().map_err(failure)? {
+            Some(Accepted { last, .. }) => write_stdout(format!(
+                "The history ends at {last}. Start the server to continue from this history.\n"
+            )),
+            None => write_stdout(INTACT),
+        }
+    }
+
+    fn configure(&self) -> Result<Config, Failure> {
+        let flags: Vec<_> = self.properties.iter().map(|it| format!("-D{it}")).collect();
+        let (properties, _) = serve::split_args(&flags);
+        let args: Vec<_> = self.config.iter().map(String::as_str).collect();
+        serve::configure(&args, &properties, server_options::port_and_data_dir(&[])).map_err(
+            |error| Failure::new(error.to_string()).with_exit_code(error.exit_code().code()),
+        )
     }
 }
 
-fn print(Accepted { last, recorded, kept }: &Accepted) {
-    for path in kept {
-        println!(
-            "{} is kept in {}",
-            path.display(),
-            path.with_file_name(storage::SET_ASIDE_FOLDERS[0]).display()
-        );
-    }
+fn plan_text(Accepted { cause, last, recorded, kept }: &Accepted) -> String {
+    let mut text = format!("Cause: {cause}.\nThe history will end at {last}.");
     if recorded > last {
-        println!("The history ends at {last}. It had reached at least {recorded}.")
-    } else {
-        println!("The history ends at {last}.")
+        text += &format!(" It had reached at least {recorded}.");
     }
-    println!("Start the server to continue from this history.");
+    for path in kept {
+        let folder = path.with_file_name(storage::SET_ASIDE_FOLDERS[0]);
+        text += &format!("\n{} will be kept in {}", path.display(), folder.display());
+    }
+    text + "\n"
 }
 
-fn fail(error: &dyn std::fmt::Display, code: Code) -> ExitCode {
-    eprintln!("oxkeeper accept-data-loss: {error}");
-    ExitCode::from(code.code())
+fn failure(error: StartError) -> Failure {
+    Failure::new(error.to_string()).with_exit_code(error.exit_code().code())
 }

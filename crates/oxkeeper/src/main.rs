@@ -5,6 +5,7 @@ mod cli;
 #[cfg(test)]
 mod command_tree_tests;
 mod completions;
+mod data_owner;
 mod examples;
 mod help;
 mod java;

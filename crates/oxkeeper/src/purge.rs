@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use storage::vfs::OsVfs;
+use storage::vfs::{OsVfs, OverlayVfs, Vfs};
 use storage::{DataDirs, purge};
 
 /// The minimum number of snapshots that Java keeps.
@@ -19,14 +19,17 @@ PurgeTxnLog dataLogDir [snapDir] -n count
 /// Removes old snapshots and logs (`PurgeTxnLog`).
 #[derive(Debug, Args)]
 pub(crate) struct Purge {
-    /// dataLogDir [snapDir] -n count
+    /// dataLogDir [snapDir] -n count, and --dry-run to only list the files
     #[arg(allow_hyphen_values = true, trailing_var_arg = true, value_name = "ARG")]
     pub(crate) args: Vec<String>,
 }
 
 impl Purge {
     pub(crate) fn run(&self) -> ExitCode {
-        let Some((dirs, retain)) = self.parse() else {
+        let (dry_runs, args): (Vec<_>, Vec<_>) =
+            self.args.iter().map(String::as_str).partition(|arg| *arg == "--dry-run");
+        let is_dry_run = !dry_runs.is_empty();
+        let Some((dirs, retain)) = parse(&args) else {
             println!("{USAGE}");
             return ExitCode::FAILURE;
         };
@@ -41,7 +44,14 @@ impl Purge {
             }
             return ExitCode::FAILURE;
         }
-        match purge(&OsVfs, &dirs, retain, proto::jute::Limits::default()) {
+        let vfs: &dyn Vfs = if is_dry_run { &OverlayVfs::default() } else { &OsVfs };
+        match purge(vfs, &dirs, retain) {
+            Ok(removed) if is_dry_run => {
+                let lines =
+                    removed.iter().map(|it| format!("Would remove {}\n", it.path.display()));
+                let text = lines.collect::<String>() + "Nothing was changed (--dry-run).\n";
+                ExitCode::from(u8::from(command_line::write_stdout(text).is_err()))
+            }
             Ok(removed) => {
                 for file in &removed {
                     // The files are the result, whoever reads the report.
@@ -58,18 +68,18 @@ impl Purge {
             }
         }
     }
+}
 
-    /// The directories and the count; `None` if they are invalid, after printing the reason.
-    fn parse(&self) -> Option<(DataDirs, usize)> {
-        let (log_dir, snap_dir, option, count) = match self.args.as_slice() {
-            [log_dir, option, count] => (log_dir, log_dir, option, count),
-            [log_dir, snap_dir, option, count] => (log_dir, snap_dir, option, count),
-            _ => return None,
-        };
-        let (data_log_dir, data_dir) = (existing(log_dir)?, existing(snap_dir)?);
-        let count = parse_count(count)?;
-        (option == "-n").then_some((DataDirs { data_dir, data_log_dir }, count))
-    }
+/// The directories and the count; `None` if they are invalid, after printing the reason.
+fn parse(args: &[&str]) -> Option<(DataDirs, usize)> {
+    let (log_dir, snap_dir, option, count) = match *args {
+        [log_dir, option, count] => (log_dir, log_dir, option, count),
+        [log_dir, snap_dir, option, count] => (log_dir, snap_dir, option, count),
+        _ => return None,
+    };
+    let (data_log_dir, data_dir) = (existing(log_dir)?, existing(snap_dir)?);
+    let count = parse_count(count)?;
+    (option == "-n").then_some((DataDirs { data_dir, data_log_dir }, count))
 }
 
 fn existing(path: &str) -> Option<PathBuf> {

@@ -6,6 +6,7 @@ mod certificates;
 mod cluster;
 mod common;
 mod controller;
+mod data_files;
 mod docs;
 mod doctor;
 mod ensemble;

@@ -9,7 +9,7 @@ use zab::Epoch;
 use zab::history::Position;
 use zab::integrity::{Integrity, Recovered};
 
-use crate::open::{ensemble, epoch};
+use crate::open::{damage_text, ensemble, epoch};
 use crate::state::StateStore;
 use crate::{Files, Loaded, MemberOptions, OpenError, Scope, SnapshotJob};
 
@@ -18,6 +18,8 @@ const SNAPSHOT_STEP_NODES: usize = 4096;
 /// The result of accepting the loss.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Accepted {
+    /// What was wrong.
+    pub cause: String,
     /// Where the history ends now.
     pub last: Zxid,
     /// How far it had reached at least.
@@ -33,9 +35,7 @@ impl Files {
     /// # Errors
     /// When the files are inaccessible.
     pub fn accept_data_loss(&self, is_member: bool) -> Result<Option<Accepted>, OpenError> {
-        if self.is_intact(is_member) {
-            return Ok(None);
-        }
+        let Some(cause) = self.damage(is_member) else { return Ok(None) };
         let mut files = self.clone();
         files.recovery.db_autocreate = true;
         let mut store = StateStore::open(&files)?;
@@ -74,17 +74,24 @@ impl Files {
         } else {
             store.write(state)?;
         }
-        Ok(Some(Accepted { last, recorded, kept: salvage.kept() }))
+        Ok(Some(Accepted { cause, last, recorded, kept: salvage.kept() }))
     }
 
-    fn is_intact(&self, is_member: bool) -> bool {
+    /// What keeps the server from starting or from voting.
+    fn damage(&self, is_member: bool) -> Option<String> {
         if !is_member {
-            return self.load(Scope::Everything).is_ok();
+            return self.load(Scope::Everything).err().map(|error| error.cause());
         }
-        let opened = self.open_member(MemberOptions { is_only_voter: true, ..Default::default() });
-        opened.is_ok_and(|it| {
-            it.recovered.integrity == Integrity::Intact && !it.loaded.tree.digest_differs()
-        })
+        match self.open_member(MemberOptions { is_only_voter: true, ..Default::default() }) {
+            Err(error) => Some(damage_text(&error)),
+            Ok(opened) if opened.recovered.integrity != Integrity::Intact => {
+                Some("this server is new, or its data was copied or restored".to_owned())
+            }
+            Ok(opened) if opened.loaded.tree.digest_differs() => {
+                Some("the tree does not have the digest that its files state".to_owned())
+            }
+            Ok(_) => None,
+        }
     }
 
     /// The tree as it is becomes the start of the history.

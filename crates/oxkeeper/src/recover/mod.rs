@@ -3,7 +3,6 @@
 mod text;
 
 use std::fmt::Display;
-use std::path::Path;
 
 use command_line::{
     Failure, FailureKind, Outcome, Output, TargetArgs, block_on, prompt, write_stdout,
@@ -13,6 +12,7 @@ use config::Config;
 use serde_json::json;
 use server::recover::Survey;
 
+use crate::data_owner::run_as_owner;
 use crate::{serve, server_options};
 
 const STOP_FIRST: &str = "this server is still running. Stop it, leave the other survivors running, \
@@ -20,9 +20,7 @@ const STOP_FIRST: &str = "this server is still running. Stop it, leave the other
 
 pub(crate) fn run(args: &RecoverArgs, target: &TargetArgs, output: Output) -> Outcome {
     let config = configure(args, target)?;
-    if let Some(outcome) = run_as_owner(&config.data_dir.join("version-2")) {
-        return outcome;
-    }
+    run_as_owner(&config)?;
     let mut survey = Survey::take(&config).map_err(failure)?;
     if !output.is_json {
         write_stdout(text::servers(&config, &survey))?;
@@ -95,35 +93,6 @@ fn configure(args: &RecoverArgs, target: &TargetArgs) -> Result<Config, Failure>
         )));
     }
     Ok(config)
-}
-
-/// Root runs the command again as the owner of `dir`, who could not write root's files.
-#[cfg(unix)]
-fn run_as_owner(dir: &Path) -> Option<Outcome> {
-    use std::os::unix::fs::MetadataExt;
-    use std::os::unix::process::CommandExt;
-    use std::{env, process};
-
-    let owner = dir.metadata().ok()?;
-    if !rustix::process::geteuid().is_root() || owner.uid() == 0 {
-        return None;
-    }
-    let error = match env::current_exe() {
-        Ok(program) => {
-            let mut command = process::Command::new(program);
-            command.args(env::args_os().skip(1)).uid(owner.uid()).gid(owner.gid()).exec()
-        }
-        Err(error) => error,
-    };
-    Some(Err(failure(format!(
-        "cannot run as the owner of {}: {error}. Run the command as the server's user",
-        dir.display()
-    ))))
-}
-
-#[cfg(not(unix))]
-fn run_as_owner(_: &Path) -> Option<Outcome> {
-    None
 }
 
 fn failure(error: impl Display) -> Failure {

@@ -1,5 +1,7 @@
 //! `oxkeeper member recover` and `oxkeeper accept-data-loss`. Both change only the files of a stopped
 //! server, so access to those files is the permission.
+//!
+//! Reading a history repairs what a crash has left, so plans are made on an overlay of the files.
 
 mod clock;
 mod plan;
@@ -10,7 +12,7 @@ use std::sync::Arc;
 use config::{Config, StoredList};
 use persistence::{Accepted, Files};
 use proto::ServerId;
-use storage::vfs::{OsVfs, Vfs};
+use storage::vfs::{OsVfs, OverlayVfs, Vfs};
 use storage::{DirsError, DirsLock};
 use zab::Epoch;
 
@@ -21,17 +23,38 @@ use crate::pipeline::recovery;
 use crate::settings;
 use crate::start::StartError;
 
-/// Lets a stopped server continue with its remaining history; `None` if nothing is damaged.
-///
-/// # Errors
-/// When the server is running, or its files are inaccessible.
-pub fn accept_data_loss(config: &Config) -> Result<Option<Accepted>, StartError> {
-    let (files, _lock) = lock_files(config)?;
-    Ok(files.accept_data_loss(config.is_distributed())?)
+/// What it takes to let a stopped server continue with its remaining history. The server cannot start
+/// while this exists.
+pub struct DataLoss<'a> {
+    config: &'a Config,
+    lock: DirsLock,
+    /// What [`DataLoss::accept`] will do.
+    pub plan: Accepted,
 }
 
-fn lock_files(config: &Config) -> Result<(Files, DirsLock), DirsError> {
-    let vfs: Arc<dyn Vfs> = Arc::new(OsVfs);
+impl<'a> DataLoss<'a> {
+    /// Changes no file. `None` if nothing is damaged.
+    ///
+    /// # Errors
+    /// When the server is running, or its files are inaccessible.
+    pub fn plan(config: &'a Config) -> Result<Option<Self>, StartError> {
+        let (files, lock) = lock_files(config, Arc::new(OverlayVfs::default()))?;
+        let plan = files.accept_data_loss(config.is_distributed())?;
+        Ok(plan.map(|plan| DataLoss { config, lock, plan }))
+    }
+
+    /// Carries out the plan. `None` if the files have been mended meanwhile.
+    ///
+    /// # Errors
+    /// When a file cannot be written. The command can be repeated.
+    pub fn accept(self) -> Result<Option<Accepted>, StartError> {
+        drop(self.lock);
+        let (files, _lock) = lock_files(self.config, Arc::new(OsVfs))?;
+        Ok(files.accept_data_loss(self.config.is_distributed())?)
+    }
+}
+
+fn lock_files(config: &Config, vfs: Arc<dyn Vfs>) -> Result<(Files, DirsLock), DirsError> {
     let dirs = settings::data_dirs(config);
     dirs.prepare(&*vfs, config.storage.autocreate_directories)?;
     let lock = dirs.lock(&vfs)?;
@@ -42,8 +65,8 @@ fn lock_files(config: &Config) -> Result<(Files, DirsLock), DirsError> {
 /// What is left of an ensemble, as one member's host sees it.
 pub struct Survey<'a> {
     config: &'a Config,
-    /// The member's files and their lock; `None` while the server runs.
-    locked: Option<(Files, DirsLock)>,
+    /// `None` while the server runs.
+    lock: Option<DirsLock>,
     /// The member on this host.
     pub me: ServerId,
     /// The member on this host and the others that accept a connection, by id.
@@ -51,7 +74,7 @@ pub struct Survey<'a> {
 }
 
 impl<'a> Survey<'a> {
-    /// Reads this member's files and asks the others. A stopped server stays locked.
+    /// Reads this member's files and asks the others. It changes no file, and a stopped server stays locked.
     ///
     /// # Errors
     /// When the configuration or the files cannot be used.
@@ -59,24 +82,26 @@ impl<'a> Survey<'a> {
         let mut election = Topology::new(config)?.election(config);
         let me = election.me;
         election.members.retain(|id, _| config.ensemble.membership.members.contains_key(id));
-        let locked = match lock_files(config) {
-            Err(DirsError::InUse { .. }) => None,
-            locked => Some(locked?),
-        };
         let mut survivors = Vec::new();
-        if let Some((files, _)) = &locked {
-            survivors.push(Survivor::stopped(me, files.member_status()?));
-        } else {
-            election.members.insert(me, election.addresses.clone());
-        }
+        let lock = match lock_files(config, Arc::new(OverlayVfs::default())) {
+            Ok((files, lock)) => {
+                survivors.push(Survivor::stopped(me, files.member_status()?));
+                Some(lock)
+            }
+            Err(DirsError::InUse { .. }) => {
+                election.members.insert(me, election.addresses.clone());
+                None
+            }
+            Err(error) => return Err(error.into()),
+        };
         survivors.extend(Survivor::ask_all(&election));
         survivors.sort_by_key(|survivor| survivor.id);
-        Ok(Survey { config, locked, me, survivors })
+        Ok(Survey { config, lock, me, survivors })
     }
 
     /// Whether this member runs, so that no plan can be carried out.
     pub fn is_running(&self) -> bool {
-        self.locked.is_none()
+        self.lock.is_none()
     }
 
     /// What a recovery would do; `None` if it has been done. `used_epoch` is one that the operator
@@ -94,7 +119,8 @@ impl<'a> Survey<'a> {
     /// # Errors
     /// When the server is running, or a file cannot be written. The command can be repeated.
     pub fn apply(self, plan: &Plan) -> Result<(), StartError> {
-        let (files, _lock) = self.locked.map_or_else(|| lock_files(self.config), Ok)?;
+        drop(self.lock);
+        let (files, _lock) = lock_files(self.config, Arc::new(OsVfs))?;
         match plan.source {
             Source::ThisServer => {
                 let count = self.config.ensemble.membership.members.len();

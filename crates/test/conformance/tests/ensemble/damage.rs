@@ -344,7 +344,7 @@ fn one_command_accepts_the_loss_and_no_commit_goes_without_a_copy() {
     assert!(!diagnosis.contains("firewall probably"), "{diagnosis}");
     let accept = || {
         Command::new(ox_binary().unwrap())
-            .arg("accept-data-loss")
+            .args(["accept-data-loss", "--yes"])
             .arg(config.path())
             .output()
             .unwrap()
