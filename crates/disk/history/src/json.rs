@@ -9,7 +9,7 @@ use peer::changes::{Change, ChangeKind, DeleteCause};
 use proto::CreateKind;
 use serde_json::to_writer;
 
-use crate::Position;
+use crate::TimedPosition;
 
 /// The values of `type`.
 pub const TYPES: [&str; 5] = ["create", "setData", "reconfig", "setACL", "delete"];
@@ -24,7 +24,7 @@ pub struct Extras {
     /// How many deletes the line stands for.
     pub nodes: Option<u64>,
     /// For the last write before a feed: where that begins.
-    pub initial_at: Option<Position>,
+    pub initial_at: Option<TimedPosition>,
 }
 
 /// One of [`TYPES`].
@@ -44,7 +44,7 @@ pub fn write(out: &mut impl Write, change: &Change, extras: Extras) -> io::Resul
     match (shared, extras.initial_at) {
         (Some((fields, _)), _) => out.write_all(fields)?,
         (None, Some(start)) => put_fields(out, "initial", change, start)?,
-        (None, None) => put_fields(out, type_of(change), change, Position::after(change))?,
+        (None, None) => put_fields(out, type_of(change), change, TimedPosition::after(change))?,
     }
     if let Some(nodes) = extras.nodes {
         write!(out, ",\"nodes\":{nodes}")?;
@@ -65,7 +65,7 @@ fn shared_fields(change: &Change) -> Option<(&[u8], &[u8])> {
     let capacity = change.encoded_bytes()?;
     let (bytes, writer_at) = change.encoded.get_or_init(|| {
         let mut bytes = Vec::with_capacity(capacity);
-        let fields = put_fields(&mut bytes, type_of(change), change, Position::after(change));
+        let fields = put_fields(&mut bytes, type_of(change), change, TimedPosition::after(change));
         let writer_at = bytes.len();
         fields.and(put_writer(&mut bytes, change)).expect("a vector takes all bytes");
         (bytes.into(), writer_at)
@@ -87,7 +87,7 @@ fn put_fields(
     out: &mut impl Write,
     name: &str,
     change: &Change,
-    position: Position,
+    position: TimedPosition,
 ) -> io::Result<()> {
     let header = &change.header;
     put_hex(out, "{\"zxid\":", header.zxid.0)?;
@@ -98,11 +98,7 @@ fn put_fields(
     out.write_all(b"\",\"path\":")?;
     to_writer(&mut *out, &*change.path)?;
     put_hex(out, ",\"session\":", header.client_id.0)?;
-    if position == header.zxid.into() {
-        put_hex(out, ",\"position\":", header.zxid.0)?
-    } else {
-        write!(out, ",\"position\":\"{position}\"")?
-    }
+    write!(out, ",\"position\":\"{position}\"")?;
     put_details(out, &change.kind)
 }
 

@@ -34,7 +34,7 @@ pub use history::{History, Recording};
 pub use identity::{Record, Stamp};
 pub use log_cursor::LogCursor;
 pub use memory::{Account, Budget, Need, OutOfMemory, Reservation, acl_bytes};
-pub use position::Position;
+pub use position::{Position, TimedPosition};
 pub use recursive_deletes::{DeleteRole, RecursiveDeletes};
 pub use revocations::Revocations;
 pub use txn_reader::TxnReader;

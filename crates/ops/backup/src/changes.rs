@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
-use history::Position;
+use history::TimedPosition;
 use history::json::{self, Extras};
 use ops::{Failure, Moment};
 use peer::changes::{Change, Nodes, Restriction, resolve};
@@ -52,7 +52,7 @@ impl StoredChanges<'_> {
         observer: &dyn Observer,
         each: &mut dyn FnMut(&str) -> Result<(), Failure>,
     ) -> Result<()> {
-        let (after, since_ms) = self.start()?;
+        let (TimedPosition { position: after, stamp }, since_ms) = self.start()?;
         let source: Box<dyn Source> = match as_data_dir(self.from, self.from_log_dir) {
             Some(dir) => Box::new(Files::open(dir, self.from_log_dir, observer)?),
             None => Box::new(Archive::open(store::open(self.from)?)?),
@@ -80,11 +80,18 @@ impl StoredChanges<'_> {
                 if let Some(node) = node.filter(|node| is_older(node.persisted())) {
                     put(
                         &Change::last_write(self.path, &node.persisted(), node.data().to_data()),
-                        Some(oldest.into()),
+                        Some(TimedPosition { position: oldest.into(), stamp: None }),
                     )?;
                 }
             }
             source.scan(oldest, &mut |header, txn| {
+                if stamp.is_some_and(|it| it.zxid == header.zxid && it.time_ms != header.time_ms) {
+                    refuse!(
+                        "position {after} is not in {}. It comes from another ensemble, or from \
+                         before a restore",
+                        source.name()
+                    );
+                }
                 let mut changes = Vec::new();
                 if header.time_ms >= since_ms {
                     resolve(&decode(&*source, header, txn)?, &WithoutTree, &mut changes);
@@ -100,11 +107,17 @@ impl StoredChanges<'_> {
         Ok(())
     }
 
-    fn start(&self) -> Result<(Position, i64)> {
+    fn start(&self) -> Result<(TimedPosition, i64)> {
         let since = self.since.filter(|since| *since != "oldest").unwrap_or("0");
-        match (Position::parse(since), since.parse()) {
+        let time_ms = |text: &str| match text.parse() {
+            Ok(Moment::Time(time_ms)) => Some(time_ms),
+            _ => None,
+        };
+        match (TimedPosition::parse(since, time_ms), time_ms(since)) {
             (Some(position), _) => Ok((position, i64::MIN)),
-            (None, Ok(Moment::Time(time_ms))) => Ok((Zxid::ZERO.into(), time_ms)),
+            (None, Some(time_ms)) => {
+                Ok((TimedPosition { position: Zxid::ZERO.into(), stamp: None }, time_ms))
+            }
             _ => refuse!("with --from, --since is a position, a time or an age, and not {since}"),
         }
     }

@@ -50,6 +50,11 @@ fn present<'de, D: Deserializer<'de>>(field: D) -> Result<Option<Value>, D::Erro
 }
 
 impl Change {
+    /// The position without its time, for people.
+    pub fn short_position(&self) -> &str {
+        self.position.split('@').next().unwrap_or_default()
+    }
+
     pub fn time_text(&self) -> String {
         // The formatter ends with the year 9999.
         let time_ms = self.time.clamp(0, 253_402_300_799_999).unsigned_abs();
@@ -95,8 +100,6 @@ pub(crate) struct Feed<'a> {
     query: &'a [(&'a str, String)],
     /// Everything up to here was printed.
     since: Option<String>,
-    /// The time of the transaction at `since`, by which a server tells its history from another.
-    since_time_ms: Option<i64>,
     follows: bool,
     output: Output,
     /// When a server last sent something.
@@ -132,7 +135,6 @@ impl<'a> Feed<'a> {
             client,
             query,
             since,
-            since_time_ms: None,
             follows,
             output,
             heard: None,
@@ -225,21 +227,11 @@ impl<'a> Feed<'a> {
     }
 
     async fn open(&self, server: &Url) -> Result<Response, Error> {
-        let send = async |since: Option<String>| {
-            let mut query = self.query.to_vec();
-            query.extend([("follow", self.follows.to_string()), ("progress", "true".to_owned())]);
-            query.extend(since.map(|since| ("since", since)));
-            let request = self.client.request(Method::GET, server, "/changes").query(&query);
-            AdminClient::send(server, request).await
-        };
-        if let Some((position, time_ms)) = self.since.as_ref().zip(self.since_time_ms) {
-            match send(Some(format!("{position}@{time_ms}"))).await {
-                // An older server takes only the position.
-                Err(Error::Refused { status: StatusCode::BAD_REQUEST, .. }) => {}
-                result => return result,
-            }
-        }
-        send(self.since.clone()).await
+        let mut query = self.query.to_vec();
+        query.extend([("follow", self.follows.to_string()), ("progress", "true".to_owned())]);
+        query.extend(self.since.clone().map(|since| ("since", since)));
+        let request = self.client.request(Method::GET, server, "/changes").query(&query);
+        AdminClient::send(server, request).await
     }
 
     fn wants_all(&self) -> bool {
@@ -301,13 +293,9 @@ impl<'a> Feed<'a> {
                 }
             }
             if !self.follows && reported.elapsed() > PROGRESS_INTERVAL {
-                self.note_progress(&change.position, change.kind == "progress");
+                self.note_progress(change.short_position(), change.kind == "progress");
                 reported = Instant::now();
             }
-            // An older server has no time in its progress lines, and `initial` has an earlier one.
-            let time_ms = Some(change.time).filter(|time| *time != 0 && change.kind != "initial");
-            let is_same = self.since.as_ref() == Some(&change.position);
-            self.since_time_ms = time_ms.or(self.since_time_ms.filter(|_| is_same));
             self.since = Some(change.position);
             self.heard = Some(Instant::now());
             if !lines.has_buffered_line() {

@@ -17,7 +17,7 @@ Examples:
   oxkeeper changes /app                            all changes that the server still has
   oxkeeper changes /app --since 10m --data         those of the last ten minutes, with the data
   oxkeeper changes /app --follow                   changes as they happen
-  oxkeeper changes /app --follow --json --since 0x1a:2 --servers zk1:2181,zk2:2181
+  oxkeeper changes /app --follow --json --since 0x1a:2@1772357467455
                                                    resume after the position of the last line";
 
 #[derive(Debug, clap::Args)]
@@ -26,8 +26,8 @@ pub struct Args {
     /// The root of the subtree
     #[arg(value_parser = znode_path)]
     path: String,
-    /// A zxid or position, a time such as 2026-03-01T09:30:00Z, an age such as 10m, oldest or now.
-    /// POSITION@TIME, with the time of that line, is refused if the history was replaced
+    /// The position of a JSON line, a zxid, a time such as 2026-03-01T09:30:00Z, an age such as 10m,
+    /// oldest or now. A position is refused if the history was replaced
     /// [default: oldest, or now with --follow]
     #[arg(long, value_name = "MOMENT", value_parser = since::parse)]
     since: Option<String>,
@@ -81,8 +81,8 @@ impl Printer for Lines {
         if self.is_json {
             out.push_str(json);
         } else {
-            let Change { position, kind, session, .. } = change;
-            let time = change.time_text();
+            let Change { kind, session, .. } = change;
+            let (position, time) = (change.short_position(), change.time_text());
             let path = escape_controls(&change.path);
             // Writing to a string cannot fail.
             let _ = write!(out, "{position} {time} {kind} {path} session={session}");

@@ -6,8 +6,11 @@ use jiff::Timestamp;
 /// Translates a value into the feed's `since` parameter.
 pub(super) fn parse(text: &str) -> Result<String, String> {
     let text = text.trim();
-    let is_checked = text.split_once('@').is_some_and(|(position, time)| {
-        is_position(position) && (time.parse::<i64>().is_ok() || time.parse::<Timestamp>().is_ok())
+    let is_time_or_zxid = |part: &str| {
+        part.parse::<i64>().is_ok() || part.parse::<Timestamp>().is_ok() || is_position(part)
+    };
+    let is_checked = text.split_once('@').is_some_and(|(position, rest)| {
+        is_position(position) && rest.split('@').all(is_time_or_zxid)
     });
     if matches!(text, "oldest" | "now") || is_checked || text.contains(':') && is_position(text) {
         return Ok(text.to_owned());
@@ -15,10 +18,7 @@ pub(super) fn parse(text: &str) -> Result<String, String> {
     match text.parse() {
         Ok(Moment::Zxid(_)) => Ok(text.to_owned()),
         Ok(Moment::Time(time_ms) | Moment::Age(time_ms)) => Ok(time_text(time_ms)),
-        Err(why) => Err(format!(
-            "{why}; or a position (0x1a:2), one with the time of its line (0x1a@1772357467455), \
-             oldest or now"
-        )),
+        Err(why) => Err(format!("{why}; or a position (0x1a:2@1772357467455), oldest or now")),
     }
 }
 
@@ -43,6 +43,7 @@ mod tests {
             "0x1A",
             "0x1a:2",
             "0x1a:2@17",
+            "0x1a@17@0x19",
             "26@2026-03-01T09:30:00.120Z",
             "oldest",
             "now",

@@ -2,13 +2,14 @@
 
 use super::*;
 
-/// A server with a backup, and the position and time of the last change that a consumer has seen.
+/// A server with a backup, and the position of the last change that a consumer has seen.
 struct Site {
     shell: Shell,
     server: ServerProcess,
     early: Zxid,
+    /// Without its time.
     position: String,
-    time_ms: i64,
+    checked_position: String,
 }
 
 impl Site {
@@ -29,8 +30,9 @@ impl Site {
         create(&mut client, "/b /c");
         shell.run("backup --to b");
         let line = shell.json("changes /c");
-        let position = line["position"].as_str().unwrap().to_owned();
-        Site { shell, server, early, position, time_ms: line["time"].as_i64().unwrap() }
+        let [position, checked_position] =
+            ["zxid", "position"].map(|field| line[field].as_str().unwrap().to_owned());
+        Site { shell, server, early, position, checked_position }
     }
 
     fn remove(&self, dirs: &[&str]) {
@@ -68,10 +70,6 @@ impl Site {
         fs::copy(other.path(&name), self.shell.path(&name)).unwrap();
         zxid
     }
-
-    fn checked_position(&self) -> String {
-        format!("{}@{}", self.position, self.time_ms)
-    }
 }
 
 fn copy(from: &Path, to: &Path) {
@@ -90,7 +88,7 @@ fn a_restart_is_no_replacement() {
     site.go_on();
     site.shell.run("backup --to b");
     site.shell.run("backup verify b");
-    let changes = site.shell.run(&format!("changes / --since {}", site.checked_position()));
+    let changes = site.shell.run(&format!("changes / --since {}", site.checked_position));
     assert_eq!(changes.lines().count(), 4);
 }
 
@@ -120,14 +118,14 @@ fn a_wiped_server_and_older_files() {
         eventually(|| fs::read_to_string(site.shell.path("seen")).unwrap().contains("/c"));
         // The consumer of a quiet subtree learns the time from a progress line.
         let quiet = site.shell.get("/changes?path=/quiet&since=now&progress=true");
-        assert!(quiet.contains(&format!("\"time\":{}", site.time_ms)), "{quiet}");
+        assert!(quiet.contains(&site.checked_position), "{quiet}");
         site.server.kill();
         site.remove(&["data", "logs"]);
         for dir in ["data", "logs"].iter().filter(|_| has_copy) {
             copy(&site.shell.path(&format!("early-{dir}")), &site.shell.path(dir));
         }
         site.go_on();
-        site.assert_noticed(&site.checked_position());
+        site.assert_noticed(&site.checked_position);
         eventually(|| consumer.0.try_wait().unwrap().is_some());
         assert_eq!(consumer.0.wait().unwrap().code(), Some(1));
     }
@@ -146,7 +144,7 @@ fn a_snapshot_of_another_server_beside_old_logs() {
     fs::copy(other.path(&name), site.shell.path(&name)).unwrap();
     site.go_on();
     site.shell.fails("backup --to b", "digest mismatch");
-    site.shell.fails(&format!("changes / --since {}", site.checked_position()), "restore");
+    site.shell.fails(&format!("changes / --since {}", site.checked_position), "restore");
     site.shell.run("backup verify b");
     site.shell.run("backup --to new");
     site.shell.run("backup --to new");
@@ -159,7 +157,7 @@ fn a_snapshot_of_another_server_at_the_end_of_the_backup() {
         assert_eq!(site.take_foreign_snapshot("/o /p /q").to_string(), site.position);
         site.remove(if keeps_logs { &[] } else { &["logs"] });
         site.go_on();
-        site.assert_noticed(&site.checked_position());
+        site.assert_noticed(&site.checked_position);
     }
 }
 
@@ -201,9 +199,9 @@ fn accepted_data_loss() {
     let (data, logs) = (site.shell.path("data"), site.shell.path("logs"));
     let config = format!("clientPort=1\ndataDir={}\ndataLogDir={}", data.display(), logs.display());
     fs::write(site.shell.path("zoo.cfg"), config).unwrap();
-    site.shell.run("accept-data-loss zoo.cfg");
+    site.shell.run("accept-data-loss zoo.cfg --yes");
     site.go_on();
-    site.assert_noticed(&site.checked_position());
+    site.assert_noticed(&site.checked_position);
 }
 
 #[test]
@@ -214,7 +212,7 @@ fn a_snapshot_of_another_server_without_comparable_digests() {
             assert_eq!(site.take_foreign_snapshot(paths).to_string(), site.position);
             site.remove(if keeps_logs { &[] } else { &["logs"] });
             site.go_on();
-            site.assert_noticed(&site.checked_position());
+            site.assert_noticed(&site.checked_position);
         }
     }
 }
@@ -257,6 +255,6 @@ fn an_earlier_snapshot_of_another_server_without_digests() {
         let mut site = Site::with(ServerOptions::new().config("digest.enabled", false));
         site.take_foreign_snapshot(paths);
         site.go_on();
-        site.assert_noticed(&site.checked_position());
+        site.assert_noticed(&site.checked_position);
     }
 }

@@ -2,8 +2,8 @@
 
 use std::io::{self, Write};
 
+use history::TimedPosition;
 use history::json::Extras;
-use history::{Position, Stamp};
 use peer::changes::Change;
 use serde_json::json;
 
@@ -14,13 +14,13 @@ use crate::http::route_error::RouteError;
 pub(super) struct Encoder<'a> {
     options: &'a Options,
     /// The last event id that has a time, by which a server tells one history from another.
-    timed_id: Option<(Position, Stamp)>,
+    timed_id: Option<TimedPosition>,
 }
 
 impl<'a> Encoder<'a> {
     pub(super) fn new(options: &'a Options) -> Self {
         let timed_id = match options.since {
-            Since::Position(position, Some(stamp)) => Some((position, stamp)),
+            Since::Position(since) if since.stamp.is_some() => Some(since),
             _ => None,
         };
         Encoder { options, timed_id }
@@ -28,25 +28,14 @@ impl<'a> Encoder<'a> {
 
     /// Begins a server-sent event. Where there is no time, the last id stays: nothing was sent
     /// since, and it can be checked.
-    fn id(
-        &mut self,
-        position: Position,
-        stamp: Option<Stamp>,
-        out: &mut impl Write,
-    ) -> io::Result<()> {
+    fn id(&mut self, position: TimedPosition, out: &mut impl Write) -> io::Result<()> {
         if !self.options.is_event_stream {
             return Ok(());
         }
-        if let Some(stamp) = stamp {
-            self.timed_id = Some((position, stamp));
+        if position.stamp.is_some() {
+            self.timed_id = Some(position);
         }
-        match self.timed_id {
-            Some((position, stamp)) if stamp.zxid == position.zxid() => {
-                writeln!(out, "id: {position}@{}", stamp.time_ms)
-            }
-            Some((position, stamp)) => writeln!(out, "id: {position}@{stamp}"),
-            None => writeln!(out, "id: {position}"),
-        }
+        writeln!(out, "id: {}", self.timed_id.unwrap_or(position))
     }
 
     pub(super) fn content_type(&self) -> &'static str {
@@ -59,10 +48,7 @@ impl<'a> Encoder<'a> {
         extras: Extras,
         out: &mut impl Write,
     ) -> io::Result<()> {
-        match extras.initial_at {
-            Some(start) => self.id(start, None, out)?,
-            None => self.id(Position::after(change), Some(Stamp::of(change.header)), out)?,
-        }
+        self.id(extras.initial_at.unwrap_or(TimedPosition::after(change)), out)?;
         if self.options.is_event_stream {
             out.write_all(b"data: ")?;
         }
@@ -73,19 +59,18 @@ impl<'a> Encoder<'a> {
     /// Reports the feed's position. A plain consumer gets nothing but changes.
     pub(super) fn progress(
         &mut self,
-        position: Position,
-        stamp: Option<Stamp>,
+        position: TimedPosition,
         warning: Option<&str>,
         out: &mut impl Write,
     ) -> io::Result<()> {
         let mut line = json!({ "type": "progress", "position": position.to_string() });
-        if let Some(stamp) = stamp.filter(|stamp| stamp.zxid == position.zxid()) {
+        if let Some(stamp) = position.stamp.filter(|stamp| stamp.zxid == position.position.zxid()) {
             line["time"] = stamp.time_ms.into();
         }
         if let Some(warning) = warning {
             line["warning"] = warning.into();
         }
-        self.id(position, stamp, out)?;
+        self.id(position, out)?;
         match (self.options.is_event_stream, self.options.with_progress) {
             (true, true) => write!(out, "data: {line}\n\n"),
             // Without data this sets the last event id and dispatches no event.
@@ -98,13 +83,12 @@ impl<'a> Encoder<'a> {
     /// Tells the consumer that changes before `position` were left out.
     pub(super) fn skipped(
         &mut self,
-        position: Position,
-        stamp: Option<Stamp>,
+        position: TimedPosition,
         out: &mut impl Write,
     ) -> io::Result<()> {
         let line = json!({ "type": "skipped", "position": position.to_string() });
         self.timed_id = None;
-        self.id(position, stamp, out)?;
+        self.id(position, out)?;
         if self.options.is_event_stream {
             write!(out, "data: {line}\n\n")
         } else {

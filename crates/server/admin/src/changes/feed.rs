@@ -9,6 +9,7 @@ use axum::http::StatusCode;
 use history::json::Extras;
 use history::{
     ChangeReader, DeleteRole, Error, Position, Recording, RecursiveDeletes, Reservation, Stamp,
+    TimedPosition,
 };
 use peer::changes::Change;
 use proto::Zxid;
@@ -144,7 +145,7 @@ fn shows_writers(access: &Access, options: &Options) -> Result<bool, RouteError>
 fn start(server: &ServerHandle, since: Since) -> Result<Position, RouteError> {
     let history = server.history();
     let zxid = match since {
-        Since::Position(position, stamp) => {
+        Since::Position(TimedPosition { position, stamp }) => {
             stamp.map(|stamp| history.check_stamp(position.zxid(), stamp)).transpose()?;
             return Ok(position);
         }
@@ -251,8 +252,8 @@ impl Feed<'_> {
         self.start = start(server, Since::Now)?;
         self.rate = self.options.rate.map(|max| Rate::new(max, self.start.start()));
         let reader = recording.changes(self.start.start(), &self.options.path)?;
-        let stamp = self.stamp(self.start.zxid());
-        self.encoder.skipped(self.start, stamp, self.out)?;
+        let start = self.timed(self.start);
+        self.encoder.skipped(start, self.out)?;
         self.out.flush()?;
         Ok(reader.counted_in(self.consumer.account))
     }
@@ -277,7 +278,7 @@ impl Feed<'_> {
         if let Some(initial) = self.initial.take()
             && self.filter.shows_initial(&initial.write)?
         {
-            let extras = Extras { initial_at: Some(self.start), ..Extras::default() };
+            let extras = Extras { initial_at: Some(self.timed(self.start)), ..Extras::default() };
             self.encoder.change(&initial.write, extras, self.out)?;
         }
         self.progress(self.start)
@@ -285,7 +286,10 @@ impl Feed<'_> {
 
     fn progress(&mut self, position: Position) -> Result<(), RouteError> {
         let zxid = position.zxid();
-        let stamp = self.stamp(zxid);
+        if !self.options.with_progress && !self.options.is_event_stream {
+            return Ok(());
+        }
+        let position = self.timed(position);
         // Other callers may not even learn that such a node has changed.
         let is_told =
             self.filter.has_hidden() && self.access.authorize(Capability::Observe).is_ok();
@@ -294,23 +298,23 @@ impl Feed<'_> {
             "this caller's rights have changed, so part of the subtree may be hidden since then",
         );
         let warning = self.consumer.warning(zxid).or(is_told.then_some(text)).or(lost);
-        Ok(self.encoder.progress(position, stamp, warning, self.out)?)
+        Ok(self.encoder.progress(position, warning, self.out)?)
     }
 
-    /// What identifies the history up to `zxid`, if the consumer may resume with it.
-    fn stamp(&mut self, zxid: Zxid) -> Option<Stamp> {
+    /// Adds what identifies the history up to there, if the consumer may resume with it.
+    fn timed(&mut self, position: Position) -> TimedPosition {
+        let zxid = position.zxid();
         // The console's feeds are not resumed later, and must be cheap to open.
-        let is_wanted = self.options.is_event_stream
-            || (self.options.with_progress && !self.options.records_briefly);
+        let is_wanted = self.options.is_event_stream || !self.options.records_briefly;
         if is_wanted && self.reported.is_none_or(|(reported, _)| reported != zxid) {
             let history = self.consumer.server.history();
             let mut stamp = history.header(zxid).map(Stamp::of);
-            if self.options.is_event_stream && !self.options.records_briefly {
+            if !self.options.records_briefly {
                 stamp = stamp.or_else(|| history.stamp_upto(zxid));
             }
             self.reported = stamp.map(|stamp| (zxid, stamp));
         }
-        self.reported.map(|(_, stamp)| stamp)
+        TimedPosition { position, stamp: self.reported.map(|(_, stamp)| stamp) }
     }
 
     fn send(&mut self, changes: &mut dyn Iterator<Item = &Change>) -> Result<(), RouteError> {

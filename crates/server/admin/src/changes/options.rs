@@ -3,8 +3,8 @@
 use axum::extract::Query;
 use axum::http::header::ACCEPT;
 use axum::http::{HeaderMap, StatusCode, Uri};
+use history::TimedPosition;
 use history::json::TYPES;
-use history::{Position, Stamp};
 use jiff::Timestamp;
 
 use crate::http::route_error::RouteError;
@@ -45,7 +45,7 @@ pub(super) enum Since {
     Oldest,
     Now,
     /// A position, with the time of its transaction or an earlier one, if the consumer knows it.
-    Position(Position, Option<Stamp>),
+    Position(TimedPosition),
     /// A time in ms since 1970.
     Time(i64),
 }
@@ -132,23 +132,15 @@ impl Options {
 
 impl Since {
     fn parse(name: &str, text: &str) -> Result<Self, RouteError> {
-        let since = match (text, text.split_once('@')) {
-            ("oldest", _) => Some(Since::Oldest),
-            ("now", _) => Some(Since::Now),
-            (_, Some((position, at))) => Position::parse(position).and_then(|position| {
-                let zxid = position.zxid();
-                let stamp = match at.parse().ok().or_else(|| time_ms(at)) {
-                    Some(time_ms) => Stamp { zxid, time_ms },
-                    None => Stamp::parse(at).filter(|stamp| stamp.zxid <= zxid)?,
-                };
-                Some(Since::Position(position, Some(stamp)))
-            }),
-            _ => Position::parse(text).map(|position| Since::Position(position, None)),
+        let since = match text {
+            "oldest" => Some(Since::Oldest),
+            "now" => Some(Since::Now),
+            _ => TimedPosition::parse(text, time_ms).map(Since::Position),
         };
         since.or_else(|| time_ms(text).map(Since::Time)).ok_or_else(|| {
             invalid(format!(
-                "{name} is {text:?}, but must be a position (0x1a, 26 or 0x1a:2), one with the \
-                 time of its line (0x1a@1772357467455), a time (2026-03-01T09:30:00Z), oldest or now"
+                "{name} is {text:?}, but must be a position (0x1a:2@1772357467455), a zxid (0x1a or \
+                 26), a time (2026-03-01T09:30:00Z), oldest or now"
             ))
         })
     }
