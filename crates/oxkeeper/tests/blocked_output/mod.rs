@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, PipeReader, PipeWriter, Read, Write};
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus};
+use std::thread;
 use std::time::Duration;
 
 use rustix::fs::{OFlags, fcntl_setfl};
@@ -17,10 +18,10 @@ use testkit::process::{ServerProcess, free_port, loopback};
 use crate::program::{configuration, file_with, oxkeeper};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// Each write is audited with this path; together they exceed the queue of 8 MiB.
+/// Each write is audited with this path; together they exceed the queue and its reserve.
 const PATH_BYTES: usize = 50_000;
-const WRITES: u64 = 200;
-const GAP: &str = "operation=auditRecordsDropped\tcount=";
+const WRITES: u64 = 800;
+const WRITES_WAIT: &str = "Writes wait because the output of the audit log is blocked";
 
 fn audited() -> ServerOptions {
     ServerOptions::new().program(testkit::program!()).config("audit.enable", true)
@@ -39,36 +40,38 @@ fn dropped_records(server: &ServerProcess) -> u64 {
     probe::metric(server.client_addr(), "zk_audit_records_dropped").unwrap()
 }
 
-/// Reads up to the mark of a gap; returns the audited writes before it, and the mark's count.
-fn read_to_gap(output: &mut impl BufRead) -> (u64, u64) {
-    let mut written = 0;
-    for line in output.lines().map(Result::unwrap) {
-        if let Some((_, rest)) = line.split_once(GAP) {
-            return (written, rest.split('\t').next().unwrap().parse().unwrap());
-        }
-        written += u64::from(line.contains("operation=setData"));
-    }
-    panic!("no mark of the gap");
-}
-
 fn make_fifo(path: &Path) {
     assert!(Command::new("mkfifo").arg(path).status().unwrap().success());
 }
 
 #[test]
-fn unread_output_stops_no_write_and_every_record_is_accounted_for() {
-    let mut server = audited().unread_output().start(ServerKind::Ox).unwrap();
-    let mut client = write_many(&server, WRITES);
-    let dropped = dropped_records(&server);
-    assert!(dropped > 0);
-    assert_eq!(probe::metric(server.client_addr(), "zk_log_lines_dropped").unwrap(), dropped);
+fn writes_wait_for_an_unread_audit_log_and_no_record_is_lost() {
+    let folder = tempfile::tempdir().unwrap();
+    let log = folder.path().join("server.log");
+    let options = audited().unread_output().property("zookeeper.log.file", log.display());
+    let mut server = options.start(ServerKind::Ox).unwrap();
+    let output = server.take_output_pipe().unwrap();
+    thread::scope(|scope| {
+        let writer = scope.spawn(|| write_many(&server, WRITES).create("/last", b"", 0).unwrap());
+        file_with(&log, WRITES_WAIT);
+        let mut reader = Client::connect(server.client_addr(), &Hello::default()).unwrap();
+        assert!(reader.ping().is_ok() && reader.exists("/last", false).unwrap().is_none());
 
-    let mut output = BufReader::new(server.take_output_pipe().unwrap());
-    assert_eq!(read_to_gap(&mut output), (WRITES - dropped, dropped));
-    client.create("/after", b"", 0).unwrap();
-    assert!(server.terminate(TIMEOUT).unwrap().unwrap().success());
-    let rest = io::read_to_string(output).unwrap();
-    assert!(rest.contains("znode=/after") && rest.ends_with("Exiting normally\n"), "{rest}");
+        let lines = BufReader::new(output).lines().map(Result::unwrap);
+        let before_last = lines.take_while(|line| !line.contains("znode=/last"));
+        let audited = before_last.filter(|line| line.contains("operation=setData")).count();
+        assert_eq!(audited as u64, WRITES);
+        writer.join().unwrap();
+    });
+    assert_eq!(dropped_records(&server), 0);
+}
+
+#[test]
+fn a_closed_output_stops_no_write_and_its_records_are_counted() {
+    let mut server = audited().unread_output().start(ServerKind::Ox).unwrap();
+    drop(server.take_output_pipe());
+    write_many(&server, WRITES);
+    assert!(dropped_records(&server) > 0);
 }
 
 #[test]
@@ -84,21 +87,18 @@ fn a_backlog_is_written_before_the_exit() {
 }
 
 #[test]
-fn a_hanging_audit_file_is_reported_in_the_log_and_at_the_exit() {
+fn a_hanging_audit_file_is_reported_at_the_exit() {
     let folder = tempfile::tempdir().unwrap();
     // Opening it blocks, because it has no reader.
-    make_fifo(&folder.path().join("audit.log"));
-    let options = audited()
-        .property("zookeeper.log.dir", folder.path().display())
-        .property("zookeeper.auditlog.file", "audit.log");
+    let fifo = folder.path().join("audit.log");
+    make_fifo(&fifo);
+    let options = audited().property("zookeeper.auditlog.file", fifo.display());
     let mut server = options.start(ServerKind::Ox).unwrap();
-    write_many(&server, WRITES);
-    assert!(dropped_records(&server) > 0);
-    file_with(&server.output_path(), "audit.log is blocked; dropping audit records");
+    write_many(&server, 20);
     assert!(server.terminate(TIMEOUT).unwrap().unwrap().success());
     // With the create, the start and the stop.
-    let lost = format!("oxkeeper: {} audit records were not written to ", WRITES + 3);
-    assert!(server.output().contains(&lost), "{}", server.output());
+    let lost = "oxkeeper: 23 audit records were not written to ";
+    assert!(server.output().contains(lost), "{}", server.output());
 }
 
 /// A process whose standard output and error are full from the start.

@@ -1,7 +1,8 @@
 //! Logging to standard output, a rolling file, or both. Audit events go to the same outputs or to
 //! a separate file.
 //!
-//! Each output has a bounded queue and a thread, so no caller waits for it. After [`init`], write to
+//! Each output has a bounded queue and a thread, so no caller waits for it. When audit records pile
+//! up, the server is told to hold writes back. After [`init`], write to
 //! standard output and error only through this module, and call [`flush`] before the process exits.
 
 mod java_config;

@@ -161,7 +161,7 @@ impl Outputs {
             let text = format_line(&self.layout, record, Some(Format::Audit));
             if record.level <= audit.level && push(&audit.queue, kind, &text) == Pushed::BeginsGap {
                 let message =
-                    format!("Audit file {} is blocked; dropping audit records", audit.name);
+                    format!("Audit file {} takes no lines; dropping audit records", audit.name);
                 drop(state);
                 self.write(&Record::now(Level::ERROR, &message), Kind::Ordinary);
             }

@@ -11,6 +11,10 @@ const CHUNK_BYTES: usize = 4096;
 /// The pause after a failed write, as to a full disk.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
+/// Writes wait once the audit records fill the capacity, but those in flight, ended sessions and the
+/// admin port still add some. They are dropped only at this multiple of it.
+const AUDIT_RESERVE_FACTOR: usize = 4;
+
 /// Each kind has its own share of a queue, so that neither displaces the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -54,6 +58,8 @@ struct State {
     last_progress: Instant,
     /// Whether the last write failed, which is not the same as being slow.
     is_failing: bool,
+    /// What [`server::report_audit_output`] was told last.
+    holds_writes: bool,
 }
 
 /// Whole lines that are written together.
@@ -86,6 +92,7 @@ impl Queue {
             drains: 0,
             last_progress: Instant::now(),
             is_failing: false,
+            holds_writes: false,
         };
         let shared = Arc::new(Shared {
             capacity_bytes,
@@ -107,11 +114,12 @@ impl Queue {
         let mut state = self.0.lock();
         let bytes = state.pending[kind as usize].bytes;
         let dropped = &mut state.dropped[kind as usize];
-        if *dropped > 0 || bytes >= self.0.capacity_bytes {
+        if *dropped > 0 || bytes >= self.0.max_bytes(kind) {
             *dropped += 1;
             return if *dropped == 1 { Pushed::BeginsGap } else { Pushed::Dropped };
         }
         state.append(kind, line, 1);
+        self.0.update_backpressure(&mut state);
         if std::mem::take(&mut state.is_idle) {
             drop(state);
             self.0.has_work.notify_one();
@@ -163,6 +171,23 @@ impl State {
 }
 
 impl Shared {
+    /// From here on lines are dropped.
+    fn max_bytes(&self, kind: Kind) -> usize {
+        match kind {
+            Kind::Ordinary => self.capacity_bytes,
+            Kind::Audit => self.capacity_bytes * AUDIT_RESERVE_FACTOR,
+        }
+    }
+
+    /// As in Java, writes wait for an output that blocks, and not for one that fails.
+    fn update_backpressure(&self, state: &mut State) {
+        let is_full = state.pending[Kind::Audit as usize].bytes >= self.capacity_bytes;
+        let holds_writes = is_full && !state.is_failing;
+        if std::mem::replace(&mut state.holds_writes, holds_writes) != holds_writes {
+            server::report_audit_output(holds_writes);
+        }
+    }
+
     fn write_forever(&self, mut output: impl Write, gap_line: impl Fn(Kind, u64) -> String) {
         loop {
             let chunk = self.next_chunk();
@@ -213,6 +238,7 @@ impl Shared {
     fn set_failing(&self, is_failing: bool) {
         let mut state = self.lock();
         state.is_failing = is_failing;
+        self.update_backpressure(&mut state);
         if is_failing {
             self.has_progressed.notify_all()
         } else {
@@ -233,6 +259,7 @@ impl Shared {
                 state.append(kind, &gap_line(kind, dropped), dropped);
             }
         }
+        self.update_backpressure(&mut state);
         if state.chunks.is_empty() {
             state.is_idle = true;
             state.drains += 1;
@@ -323,6 +350,24 @@ mod tests {
         for name in ['a', 'b'] {
             assert!(text.split_inclusive('\n').filter(|it| it.starts_with(name)).eq(lines(name)));
         }
+    }
+
+    #[test]
+    fn audit_records_hold_writes_back_before_they_are_dropped() {
+        let (queue, output, gate) = blocked(4);
+        let holds_writes = || queue.0.lock().holds_writes;
+        queue.push(Kind::Ordinary, "a long line\n");
+        queue.push(Kind::Audit, "1\n");
+        assert!(!holds_writes());
+        for _ in 0..7 {
+            assert_eq!(queue.push(Kind::Audit, "2\n"), Pushed::Queued);
+            assert!(holds_writes());
+        }
+        assert_eq!(queue.push(Kind::Audit, "3\n"), Pushed::BeginsGap);
+        output.fail(Some(ErrorKind::BrokenPipe));
+        drop(gate);
+        flush(&queue, LONG);
+        assert!(!holds_writes(), "nobody may ever read this output");
     }
 
     #[test]

@@ -42,7 +42,7 @@ mod tree_lock;
 pub use control::Version;
 pub use ensemble::EnsembleError;
 pub use failure::Failure;
-pub use observe::audit::{AUDIT_TARGET, audit_failed_start};
+pub use observe::audit::{AUDIT_TARGET, audit_failed_start, report_audit_output};
 pub use observe::dropped_lines::count_dropped_line;
 pub use observe::log_level::{LEVELS, LogLevel, control_log_level};
 pub use persistence::Accepted;

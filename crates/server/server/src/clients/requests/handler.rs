@@ -27,6 +27,7 @@ use crate::clients::observe::local_stats::LocalStats;
 use crate::clients::observe::timing::ThreadTiming;
 use crate::limits::RequestLimits;
 use crate::limits::tenants::Table;
+use crate::observe::audit;
 use crate::observe::metrics::Counter;
 use crate::pipeline::CoreHandle;
 use crate::settings::SHARED_MIN_BYTES;
@@ -220,6 +221,9 @@ impl RequestHandler<'_> {
         }
         let op = op.filter(|op| op.is_client_request() && self.knows(*op));
         let Some(op) = op else { return self.unknown(conn, &header) };
+        if audit::is_blocked() && op.is_tree_write() {
+            return self.await_audit_log(conn);
+        }
         let (op, admission) = self.await_barrier(conn, op, body);
         if admission == Some(Admission::Wait) {
             return Taken::Held;
@@ -228,6 +232,19 @@ impl RequestHandler<'_> {
         self.admit_request(conn, request, tree, |this, conn| {
             this.route(conn, request, frame.len(), admission, tree)
         })
+    }
+
+    /// Holds a write back, because its audit record might be dropped.
+    #[cold]
+    fn await_audit_log(&mut self, conn: &Conn) -> Taken {
+        const POLL_US: i64 = 50_000;
+        if self.clients.refusal_log.should_log("audit", "blocked") {
+            tracing::warn!(
+                "Writes wait because the output of the audit log is blocked; check its reader or its \
+                 disk. Logged at most once a minute"
+            );
+        }
+        self.delay_until(conn, self.now_us + POLL_US)
     }
 
     /// Calls `proceed`, unless the request is refused or has to wait. It may be called again for

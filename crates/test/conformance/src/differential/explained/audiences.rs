@@ -360,10 +360,10 @@ const MONITORING: &[Entry] = &[
          excluded for this.",
     ),
     (
-        "Log lines and audit records can be dropped",
+        "Log lines can be dropped",
         "Java waits for a blocked log output, and clients wait with it. Oxkeeper queues 8 MiB of \
-         each, and then [drops them and marks the gap](logs.md#blocked-output). Alert on \
-         `zk_audit_records_dropped`. `kill -9` loses what is queued.",
+         lines, and then [drops them and marks the gap](logs.md#blocked-output). For audit records, \
+         writes wait. `kill -9` loses what is queued.",
     ),
     (
         "Log messages and their configuration",
