@@ -175,6 +175,10 @@ is_this_server() {
   [ "$data" -ef "$ZOO_DATADIR" ] || [ "$data" -ef "$(dirname "$ZOOPIDFILE")" ]
 }
 
+write_pid_file() {
+  truncate_file "$ZOOPIDFILE" && printf %s "$1" 2> /dev/null > "$ZOOPIDFILE"
+}
+
 # Sets PID, and PID_STATE to none, unreadable, invalid, exited, other or server.
 read_pid_file() {
   PID=
@@ -232,13 +236,15 @@ start() {
     echo SERVER DID NOT START
     return 1
   fi
-  truncate_file "$ZOOPIDFILE" && printf %s "$pid" 2> /dev/null > "$ZOOPIDFILE" || has_pid_file=false
+  write_pid_file "$pid" || has_pid_file=false
   # At least one second, as Apache's script waits; longer while the server is starting.
   sleep 1
   local cause
   cause="$("$OXKEEPER" await-start "$pid" "$report" 2> /dev/null)"
   rm -f -- "$report"
   is_running "$pid" || result="FAILED TO START"
+  # On a full disk, the server may have purged by now.
+  if [ "$has_pid_file" = false ] && write_pid_file "$pid"; then has_pid_file=true; fi
   if [ "$has_pid_file" = true ]; then echo "$result"; else echo FAILED TO WRITE PID; fi
   [ -z "$cause" ] || printf '%s\n' "$cause" >&2
   if [ "$result" != STARTED ]; then

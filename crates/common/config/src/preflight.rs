@@ -91,13 +91,16 @@ fn directory(config: &Config, dir: &Path, what: &str) -> Result<(), Error> {
 /// Permissions alone do not tell about read-only mounts. A full disk passes: the server may be able to
 /// purge, and a full XFS does not even create an empty file.
 fn write_probe(dir: &Path) -> io::Result<()> {
-    use io::ErrorKind::{QuotaExceeded, StorageFull};
     let probe = dir.join(format!(".write-probe.{}", std::process::id()));
     match File::create(&probe) {
         Ok(_) => fs::remove_file(&probe),
-        Err(error) if matches!(error.kind(), StorageFull | QuotaExceeded) => Ok(()),
+        Err(error) if is_disk_full(&error) => Ok(()),
         Err(error) => Err(error),
     }
+}
+
+pub(crate) fn is_disk_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
 fn refuse_files(dir: &Path, prefix: &str, sentence: &str, key: &str) -> Result<(), Error> {

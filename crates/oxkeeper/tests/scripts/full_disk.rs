@@ -69,6 +69,23 @@ fn a_start_purges_a_volume_that_creates_no_file() {
 }
 
 #[test]
+fn a_container_restarts_on_a_full_volume() {
+    let Some([host]) = cluster() else { return };
+    prepare(&host, "dataDir=/tmp/small");
+    let start = format!(
+        "ZOO_DATA_DIR=/tmp/small ZOO_DATA_LOG_DIR=/tmp/small ZOO_ADMINSERVER_ENABLED=false \
+         ZOO_AUTOPURGE_PURGEINTERVAL=1 {HOME}/lib/oxkeeper server --from-env > out 2>&1 &
+         echo $! > pid; timeout 60 sh -c 'until zkServer.sh status; do sleep 0.1; done'"
+    );
+    host.root(&format!(
+        "{start}; kill $(cat pid); wait
+         for n in 1 2 3 4; do cp small/version-2/snapshot.0 small/version-2/snapshot.$n; done
+         cat /dev/zero > small/other || true
+         {start}; test ! -e small/version-2/snapshot.0"
+    ));
+}
+
+#[test]
 fn the_padding_of_a_log_leaves_a_small_volume_to_the_snapshots() {
     let Some([host]) = cluster() else { return };
     prepare(&host, "dataDir=/tmp/small preAllocSize=7000");

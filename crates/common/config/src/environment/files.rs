@@ -9,6 +9,7 @@ use bounded::Limit;
 use super::edits::{self, Edits};
 use super::settings::Entries;
 use super::{GENERATED, removed};
+use crate::preflight::is_disk_full;
 use crate::static_file::is_member_key;
 use crate::{Error, ServerId, escape_non_ascii, parse_properties, read_members, text};
 
@@ -128,7 +129,13 @@ fn write(path: &Path, text: &str, is_secret: bool) -> Result<(), Error> {
         drop(file);
         fs::rename(&temporary, path)
     };
-    attempt().map_err(|error| Error::Datadir {
+    // A restart on a full volume has to get as far as the purge.
+    let is_needless = |error: &io::Error| {
+        is_disk_full(error)
+            && bounded::read(path, Limit::Config).is_ok_and(|old| old == text.as_bytes())
+    };
+    let written = attempt().or_else(|error| if is_needless(&error) { Ok(()) } else { Err(error) });
+    written.map_err(|error| Error::Datadir {
         reason: format!(
             "Cannot write {}: {error}. Give this user write permission for the volume, or set \
              ZOO_DATA_DIR and ZOO_DATA_LOG_DIR",
