@@ -17,10 +17,11 @@ use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tokio::time::{sleep, sleep_until};
 
-use crate::Error;
+use super::layout::first_ignoring;
 use crate::error::Tolerate;
 use crate::protected_node::ProtectedNode;
 use crate::retry::{is_transient, retry};
+use crate::{Error, node};
 
 /// Proof that a lock, permit or leadership is held. Dropping it releases the lock.
 #[derive(Debug)]
@@ -43,7 +44,8 @@ pub struct Lease {
 /// Why a lock is no longer held.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Loss {
-    /// The lease was not extended in time. The session may expire soon.
+    /// The lease was not extended in time, so the session may expire soon; or see
+    /// [`Guard::refusal`].
     #[error("the ensemble did not confirm the session in time")]
     InDoubt,
     /// The session has expired or was closed.
@@ -60,6 +62,8 @@ struct LeaseState {
     loss: Option<Loss>,
     /// The error with which a server has answered the last heartbeat.
     refusal: Option<ErrorCode>,
+    /// Whether a program has queued that does not respect this lock.
+    is_ignored: bool,
 }
 
 #[derive(Debug)]
@@ -91,7 +95,8 @@ impl Guard {
                 sleep(interval / 2).await;
             }
         }
-        let (sender, state) = watch::channel(LeaseState { lease, loss: None, refusal: None });
+        let (sender, state) =
+            watch::channel(LeaseState { lease, loss: None, refusal: None, is_ignored: false });
         let task = tokio::spawn(run_heartbeat(client.clone(), node.path.clone(), sender));
         Ok(Some(Guard { node, state, _heartbeat: AbortOnDrop(task.abort_handle()) }))
     }
@@ -131,8 +136,15 @@ impl Guard {
     }
 
     /// The error with which a server has refused the holder's login or its last heartbeat, as after
-    /// the end of a password or a role. It is then the cause of a [`Loss`].
+    /// the end of a password or a role; or that another program ignores this lock. It is then the
+    /// cause of a [`Loss`].
     pub fn refusal(&self) -> Option<Error> {
+        if self.state.borrow().is_ignored {
+            let reason = "Curator or kazoo contends here with names that ignore this lock; use the \
+                          same kind of lock as that program";
+            let path = node::parent(self.path()).unwrap_or("/").to_owned();
+            return Some(Error::InvalidData { path, reason: reason.to_owned() });
+        }
         let code = match self.node.client.state() {
             State::AuthFailed => ErrorCode::AuthFailed,
             _ => self.state.borrow().refusal?,
@@ -216,6 +228,10 @@ async fn run_heartbeat(client: Client, path: String, state: watch::Sender<LeaseS
             biased;
             () = sleep_until(lease.in_doubt_at.into()) => break Loss::InDoubt,
             () = async { while watcher.next().await.is_some() {} } => break Loss::SessionEnded,
+            () = ignored(&client, &path) => {
+                state.send_modify(|state| state.is_ignored = true);
+                break Loss::InDoubt;
+            }
             result = heartbeat(&client, &path, lease, &state) => match result {
                 Ok(_) if lease.remaining().is_zero() => break Loss::InDoubt,
                 Ok(lease) => state.send_modify(|state| state.lease = lease),
@@ -224,6 +240,16 @@ async fn run_heartbeat(client: Client, path: String, state: watch::Sender<LeaseS
         }
     };
     state.send_modify(|state| state.loss = Some(loss));
+}
+
+/// Looks once, before the next heartbeat, and resolves if another program ignores the lock.
+async fn ignored(client: &Client, path: &str) {
+    sleep(heartbeat_interval(client) / 2).await;
+    let (dir, own) = path.rsplit_once('/').unwrap_or_default();
+    let names = client.children(if dir.is_empty() { "/" } else { dir }).await;
+    if first_ignoring(own, &names.unwrap_or_default()).is_none() {
+        std::future::pending().await
+    }
 }
 
 async fn heartbeat(

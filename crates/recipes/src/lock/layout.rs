@@ -5,7 +5,8 @@ use uuid::Uuid;
 
 /// Whose node names a lock or election uses.
 ///
-/// These recipes respect both kinds of names, but Curator and kazoo each see only their own.
+/// These recipes respect both kinds of names, but Curator and kazoo each see only their own. So a
+/// contender refuses a path on which they use another kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Compat {
     /// `_c_<uuid>-lock-<sequence>` and its relatives, below container nodes.
@@ -48,10 +49,23 @@ const fn curator_marker(kind: LockKind) -> &'static str {
 const KAZOO_EXCLUSIVE: &str = "__lock__";
 const KAZOO_READ: &str = "__rlock__";
 
+/// The start of the UUID in the names of these recipes, which respect every kind of name.
+const OWN_ID_START: u32 = 0x0c5e_e9e2;
+
+/// The names that one class of Curator, or kazoo, respects.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Family {
+    Kazoo,
+    CuratorReadWrite,
+    Curator(LockKind),
+}
+
 impl Compat {
     /// A unique name for a new contender, without the sequence number.
     pub(super) fn unique_prefix(self, kind: LockKind) -> String {
-        let id = Uuid::new_v4();
+        let random = Uuid::new_v4();
+        let (_, second, third, rest) = random.as_fields();
+        let id = Uuid::from_fields(OWN_ID_START, second, third, rest);
         match (self, kind) {
             (Compat::Curator, _) => format!("_c_{id}-{}", curator_marker(kind)),
             (Compat::Kazoo, LockKind::Read) => format!("{}{KAZOO_READ}", id.simple()),
@@ -66,6 +80,12 @@ impl Compat {
             Compat::Kazoo => CreateMode::Persistent,
         }
     }
+}
+
+/// The first of `names` whose program ignores the contender `own`, so that both could hold the lock.
+pub(super) fn first_ignoring<'a>(own: &str, names: &'a [String]) -> Option<Entry<'a>> {
+    let own = Entry::parse(own)?;
+    names.iter().filter_map(|name| Entry::parse(name)).find(|other| other.ignores(&own))
 }
 
 /// The parsed name of a contender's node.
@@ -100,6 +120,39 @@ impl<'a> Entry<'a> {
     /// Once the parent's counter has overflowed, numbers are negative or repeat.
     pub fn has_overflowed(&self) -> bool {
         !(0..i32::MAX).contains(&self.sequence)
+    }
+
+    /// Whether this contender's program would take the lock without regard to `other`.
+    pub fn ignores(&self, other: &Entry<'_>) -> bool {
+        let id = self.name.strip_prefix("_c_").unwrap_or(self.name);
+        !id.starts_with(&format!("{OWN_ID_START:08x}")) && self.family() != other.family()
+    }
+
+    /// Says whose name this is, and how to contend with it.
+    pub fn advice(&self) -> &'static str {
+        match self.family() {
+            Family::Kazoo => "kazoo; use its names (--compat kazoo)",
+            Family::CuratorReadWrite => {
+                "a read-write lock of Curator; use that (lock --write or --shared)"
+            }
+            Family::Curator(LockKind::Leader) => {
+                "a LeaderLatch of Curator; use an election (elect)"
+            }
+            Family::Curator(LockKind::Permit) => {
+                "a semaphore of Curator; use that (lock --permits)"
+            }
+            Family::Curator(_) => "a mutex of Curator; use that (lock without options)",
+        }
+    }
+
+    fn family(&self) -> Family {
+        match self.kind {
+            _ if [KAZOO_EXCLUSIVE, KAZOO_READ].iter().any(|it| self.name.contains(it)) => {
+                Family::Kazoo
+            }
+            LockKind::Read | LockKind::Write => Family::CuratorReadWrite,
+            kind => Family::Curator(kind),
+        }
     }
 
     pub fn conflicts_with(&self, other: &Entry<'_>) -> bool {

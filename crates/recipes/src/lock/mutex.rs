@@ -33,7 +33,8 @@ impl Mutex {
     /// Waits for the lock. Cancelling the future leaves the queue.
     ///
     /// # Errors
-    /// When the path is invalid, an ACL forbids the lock, or the session ends.
+    /// When the path is invalid, an ACL forbids the lock, another program contends with names that
+    /// ignore this lock (see [`Compat`]), or the session ends.
     pub async fn acquire(&self) -> Result<Guard, Error> {
         self.config.acquire(LockKind::Exclusive).await
     }

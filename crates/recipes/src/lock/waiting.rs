@@ -6,7 +6,7 @@ use oxkeeper_client::{AclList, Client, CreateMode, ErrorCode, NewNode, Watcher};
 use tokio::time::{Instant, sleep_until};
 
 use super::guard::{Guard, heartbeat_interval};
-use super::layout::{Compat, Entry, LockKind};
+use super::layout::{Compat, Entry, LockKind, first_ignoring};
 use crate::Error;
 use crate::error::Tolerate;
 use crate::node::{self, join};
@@ -98,6 +98,13 @@ pub(super) async fn wait_for_turn(
     let dir = node::parent(&node.path).unwrap_or("/");
     loop {
         let names = node::children(client, dir).await?;
+        if let Some(other) = first_ignoring(node.name(), &names) {
+            let reason = format!(
+                "this contender would not respect our lock, so both could hold it. It is of {}",
+                other.advice()
+            );
+            return Err(Error::InvalidData { path: join(dir, other.name), reason });
+        }
         let queue = in_order(client, dir, &names).await?;
         let Some(own) = queue.iter().position(|entry| entry.name == node.name()) else {
             return Ok(Wait::Evicted);

@@ -169,6 +169,32 @@ async fn readers_share_and_all_names_form_one_queue() {
     assert!(curator.try_write(NOW).await.unwrap().is_none());
 }
 
+#[tokio::test]
+async fn a_lock_is_never_held_beside_a_program_that_ignores_it() {
+    let server = server();
+    let client = connect(&server).await;
+    client.create("/l", "").await.unwrap();
+    let mutex = Mutex::new(&client, "/l");
+    for (name, advice) in [
+        ("1f__lock__", "--compat kazoo"),
+        ("_c_1f-__READ__", "--shared"),
+        ("_c_1f-latch-", "elect"),
+    ] {
+        let path = format!("/l/{name}");
+        let guard = mutex.acquire().await.unwrap();
+        let other = client.create(&path, CreateMode::EphemeralSequential).await.unwrap();
+        soon(guard.lost()).await;
+        assert!(guard.refusal().unwrap().to_string().contains("ignore this lock"));
+        guard.release().await.unwrap();
+        let refused = mutex.try_acquire(NOW).await.unwrap_err().to_string();
+        assert!(refused.contains(&other) && refused.contains(advice), "{refused}");
+        await_children(&client, "/l", 1).await;
+        client.delete(&other, None).await.unwrap();
+    }
+    client.create("/l/1f__rlock__", CreateMode::EphemeralSequential).await.unwrap();
+    assert!(mutex.compat(Compat::Kazoo).try_acquire(NOW).await.unwrap().is_none());
+}
+
 /// Servers give negative and repeated numbers once a parent has had 2^31 children.
 #[tokio::test]
 async fn after_a_sequence_overflow_the_oldest_node_holds_the_lock() {
