@@ -13,7 +13,7 @@ pub use document::{Alias, Document, Invalid, Mode, Role, SessionKey, User};
 pub use former_grants::FormerGrants;
 pub use password::{Login, Password};
 use proto::{Acl, AclList, Id, perms};
-pub use table::{ReadAccess, Table, Validity};
+pub use table::{Coverage, ReadAccess, Table, Validity};
 
 /// The znode that holds the document.
 pub const NODE: &str = "/zookeeper/access";
@@ -21,6 +21,8 @@ pub const NODE: &str = "/zookeeper/access";
 pub const STATUS_NODE: &str = "/zookeeper/access/status";
 /// Followed by a user or [`ANONYMOUS`], and by a path, it gives the permissions as JSON.
 pub const EXPLAIN_PREFIX: &str = "/zookeeper/access/explain/";
+/// Followed by a path, it gives that path's [`Coverage`] by name. Every client may read it.
+pub const COVERAGE_PREFIX: &str = "/zookeeper/access/coverage";
 /// No user can have this name.
 pub const ANONYMOUS: &str = "-";
 /// The scheme of the identities that a server gives to the connections of a user: `NAME`, or

@@ -56,6 +56,30 @@ pub enum ReadAccess<'a> {
     NoGrant,
 }
 
+/// How much of a subtree is protected by grants, which no ACL shows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Coverage {
+    None,
+    /// Some paths below its top, but not the top.
+    Part,
+    Whole,
+}
+
+impl Coverage {
+    pub fn name(self) -> &'static str {
+        match self {
+            Coverage::None => "none",
+            Coverage::Part => "part",
+            Coverage::Whole => "whole",
+        }
+    }
+
+    pub fn from_name(name: &[u8]) -> Option<Self> {
+        let all = [Coverage::None, Coverage::Part, Coverage::Whole];
+        all.into_iter().find(|coverage| coverage.name().as_bytes() == name)
+    }
+}
+
 #[derive(Debug)]
 struct Member {
     name: Box<str>,
@@ -232,6 +256,19 @@ impl Table {
     /// The highest path at or above `path` that some role is granted.
     pub fn protected_top<'a>(&self, path: &'a str) -> Option<&'a str> {
         self.grants_above(path).next().map(|(top, _)| top)
+    }
+
+    /// How much of the subtree at `top` is protected. Grants that are not enforced protect nothing.
+    pub fn coverage(&self, top: &str) -> Coverage {
+        if self.mode() != Mode::Enabled {
+            Coverage::None
+        } else if self.protected_top(top).is_some() {
+            Coverage::Whole
+        } else if self.grants.keys().any(|granted| path::is_within(granted, top)) {
+            Coverage::Part
+        } else {
+            Coverage::None
+        }
     }
 
     /// From the root down. The empty path is the root, as in the tree.

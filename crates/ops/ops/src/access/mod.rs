@@ -1,6 +1,7 @@
 //! Reads and changes users and roles over the client port, for the commands and the console's API.
 
 mod change;
+pub mod coverage;
 mod plan;
 pub mod proof;
 pub mod report;

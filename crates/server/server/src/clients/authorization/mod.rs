@@ -90,6 +90,10 @@ impl RequestHandler<'_> {
         if conn.fence.with_core() > 0 {
             return self.delay(conn, Wait::Replies);
         }
+        if kind == AdminRequest::ReadCoverage {
+            let held_back = self.apply_limits(conn, request, Some(tree));
+            return held_back.unwrap_or_else(|| self.serve_coverage(conn, request, tree));
+        }
         let attempt = kind.attempt(conn);
         let root = tree.node(NodeId::ROOT).acl();
         let outcome =
@@ -238,6 +242,16 @@ impl RequestHandler<'_> {
             Some(json) => self.reply_with_data(conn, request, tree, json.to_string().as_bytes()),
             None => self.refuse_request(conn, request, tree, ErrorCode::BadArguments),
         }
+    }
+
+    fn serve_coverage(&mut self, conn: &mut Conn, request: Asked<'_>, tree: &DataTree) -> Taken {
+        let node = String::from_utf8_lossy(first_path(request.body).unwrap_or_default());
+        let top = match node.strip_prefix(rbac::COVERAGE_PREFIX) {
+            Some("") | None => "/",
+            Some(top) => top,
+        };
+        let coverage = self.shared.rules.access.table().coverage(top);
+        self.reply_with_data(conn, request, tree, coverage.name().as_bytes())
     }
 
     /// Answers a getData or setData for a node that is not in the tree.

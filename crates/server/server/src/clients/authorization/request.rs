@@ -37,6 +37,9 @@ pub(in crate::clients) enum AdminRequest {
     ChangeQuotaAndOthers,
     /// A read of the status of access control, or of the explanation of a user's rights.
     AccessReport,
+    /// A read of whether grants protect a path. Whoever copies its nodes must know that, and a
+    /// refused read would tell as much.
+    ReadCoverage,
 }
 
 impl AdminRequest {
@@ -86,6 +89,9 @@ impl AdminRequest {
             }
             OpCode::SetAcl if path == PARENT.as_bytes() => Some(Self::SetParentAcl),
             OpCode::GetData if report::is_report(path) => Some(Self::AccessReport),
+            OpCode::GetData if path.starts_with(rbac::COVERAGE_PREFIX.as_bytes()) => {
+                Some(Self::ReadCoverage)
+            }
             _ if op.path_access().is_none() => None,
             _ if rbac::is_node(path) => Some(Self::Users),
             _ if op.is_write() && is_quota(path) => Some(Self::ChangeQuota),
@@ -108,7 +114,7 @@ impl AdminRequest {
                 (Capability::Operate, "quota", path::QUOTA)
             }
             Self::Reconfig => (Capability::Operate, "reconfig", path::CONFIG),
-            Self::Users | Self::UsersInMulti | Self::AccessReport => {
+            Self::Users | Self::UsersInMulti | Self::AccessReport | Self::ReadCoverage => {
                 (Capability::Administer, "access", rbac::NODE)
             }
         };
