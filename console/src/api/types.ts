@@ -221,6 +221,8 @@ export interface UndeleteResult {
   ephemerals: number;
   paths: { created?: string[]; overwritten?: string[] };
   warnings: string[];
+  /** How the plan gives others access to protected nodes. */
+  opens: string[];
   deletion: Deletion;
 }
 

@@ -80,10 +80,26 @@ impl Client {
     /// # }
     /// ```
     pub fn multi(&self, ops: &[Op<'_>]) -> Pending<Vec<OpResult>> {
-        let parts = match ops.iter().map(|op| op.request(self.chroot())).collect() {
-            Ok(parts) => parts,
-            Err(error) => return Pending::rejected(error),
-        };
+        self.multi_with_nulls(ops, |_| false)
+    }
+
+    /// As [`multi`](Self::multi), but an [`Op::Set`] of a path for which `is_null` holds stores null
+    /// in place of its data, as [`set_null`](Self::set_null) does.
+    pub fn multi_with_nulls(
+        &self,
+        ops: &[Op<'_>],
+        is_null: impl Fn(&str) -> bool,
+    ) -> Pending<Vec<OpResult>> {
+        let mut parts = Vec::with_capacity(ops.len());
+        for op in ops {
+            match op.request(self.chroot()) {
+                Ok(SubRequest::SetData { path, version, .. }) if is_null(op.path()) => {
+                    parts.push(SubRequest::SetData { path, data: None, version });
+                }
+                Ok(part) => parts.push(part),
+                Err(error) => return Pending::rejected(error),
+            }
+        }
         self.send_multi(parts, ops.iter().map(|op| op.path().to_owned()).collect())
     }
 

@@ -49,7 +49,13 @@ export function UndeleteDialog({ path, onClose }: { path: string; onClose: () =>
   const action = useAction();
   const work = async () => {
     const result = await call<UndeleteResult>("POST", "undelete", {
-      query: { path, overwrite, deletion: plan?.deletion.id, partial: Boolean(plan?.warnings.length) },
+      query: {
+        path,
+        overwrite,
+        deletion: plan?.deletion.id,
+        partial: Boolean(plan?.warnings.length),
+        confirm: Boolean(plan?.opens.length),
+      },
     });
     announce(t.undelete.done(result.created + result.overwritten));
     if (result.warnings.length > 0) setWarnings(result.warnings);
@@ -110,7 +116,7 @@ function Plan({ plan }: { plan: UndeleteResult }) {
           {unlisted > 0 && <li class="muted">{t.andMore(count(unlisted))}</li>}
         </ul>
       )}
-      <Warnings warnings={plan.warnings} />
+      <Warnings warnings={[...plan.opens, ...plan.warnings]} />
     </>
   );
 }

@@ -26,7 +26,8 @@ export function ImportDialog({ node, onClose, onDone }: NodeDialogProps) {
   const path = normalize(form.target);
 
   const work = async () => {
-    const query = { path, overwrite: form.overwrite, dry_run: !plan };
+    const confirm = Boolean(plan?.warnings.length);
+    const query = { path, overwrite: form.overwrite, dry_run: !plan, confirm };
     try {
       const result = await call<ImportResult>("POST", "import", { query, body: form.file });
       if (!plan) return setPlan(result);

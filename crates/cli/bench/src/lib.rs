@@ -46,8 +46,25 @@ const POLL: Duration = Duration::from_millis(500);
 /// Sessions that are opened at once. Java's listen backlog is 50.
 const OPENING_MAX: usize = 40;
 
+/// Whether a file has content that does not begin with the results of a run.
+fn is_other_file(path: &std::path::Path) -> bool {
+    let has_content = path.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
+    if !has_content || path.starts_with("/dev") {
+        return false;
+    }
+    let Ok(file) = std::fs::File::open(path) else { return true };
+    let mut values = serde_json::Deserializer::from_reader(io::BufReader::new(file))
+        .into_iter::<serde_json::Value>();
+    !matches!(values.next(), Some(Ok(report)) if report.get("lost_connections").is_some())
+}
+
 /// Runs the benchmark of the command line and prints its results.
 fn main(args: &Args) -> Result<(), Error> {
+    if let Some(path) = args.json_file.as_ref().filter(|path| is_other_file(path)) {
+        let source =
+            io::Error::other("it exists and has no results of a benchmark; name another file");
+        return Err(Error::File { path: path.clone(), source });
+    }
     let mut json = String::new();
     let mut errors = 0;
     let mut lost = 0;

@@ -8,8 +8,10 @@ mod client_port;
 mod client_settings;
 mod connection;
 mod folders;
+mod grants;
 mod input;
 mod output;
+pub mod private_file;
 mod progress;
 pub mod prompt;
 mod runtime;
@@ -22,6 +24,7 @@ pub use client_port::{AskError, ClientPort};
 pub use client_settings::{ClientSettings, tls_for_words};
 pub use connection::{CLEANUP_TIMEOUT, Connection, outage};
 pub use folders::state_dir;
+pub use grants::Grants;
 pub use input::{check_piped_value, literal_value, oversize_hint, read_value};
 pub use ops::{
     Failure, FailureKind, Moment, closest_name, complete_path, escape_controls, exit_code,

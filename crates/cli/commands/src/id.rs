@@ -1,5 +1,6 @@
 //! `oxkeeper id`
 
+use command_line::prompt::confirm;
 use command_line::{Connection, Outcome, Output, TargetArgs, znode_path};
 use recipes::IdGenerator;
 use serde_json::json;
@@ -25,12 +26,18 @@ enum Action {
         /// The znode of the counter; it is created if it is missing
         #[arg(value_parser = znode_path)]
         path: String,
+        /// Do not ask before using / as the counter
+        #[arg(long, short)]
+        yes: bool,
     },
 }
 
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
-        let Action::Next { path } = &self.action;
+        let Action::Next { path, yes } = &self.action;
+        if path == "/" && !yes {
+            confirm("this keeps the counter in the value of / (is a variable empty?)").await?;
+        }
         let connection = self.target.resolve()?.open(output).await?;
         let outcome = next(&connection, path, output).await;
         connection.close().await;

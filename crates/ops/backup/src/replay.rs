@@ -209,6 +209,12 @@ impl State {
         Point { zxid: self.zxid, time_ms: self.time_ms }
     }
 
+    /// `None` also for a document that this release cannot read.
+    pub fn users_and_roles(&self) -> Option<rbac::Document> {
+        let node = self.tree.node(self.tree.find(rbac::NODE)?);
+        rbac::Document::of_node(node.acl(), node.data(), node.persisted().mzxid)?.ok()
+    }
+
     /// Refuses a tree that may not be the one which the servers had.
     pub fn check(&self, source: &dyn Source) -> Result<()> {
         let name = source.name();
@@ -307,6 +313,8 @@ impl State {
     }
 
     fn keeps(&self, path: &str) -> bool {
-        self.scope.as_ref().is_none_or(|root| is_within(path, root) || is_within(root, path))
+        let Some(root) = &self.scope else { return true };
+        // Users and roles say how the subtree was protected.
+        is_within(path, root) || is_within(root, path) || is_within(rbac::NODE, path)
     }
 }

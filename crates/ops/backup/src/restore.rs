@@ -3,13 +3,13 @@
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use ops::{Moment, escape_controls, time_text};
+use ops::{Moment, counted, escape_controls, time_text};
 use proto::Zxid;
 use serde_json::json;
 use storage::DataDirs;
 
 use crate::error::{Error, Result, refuse};
-use crate::observer::Observer;
+use crate::observer::{Observer, Silent};
 use crate::replay::{Point, State, rebuild};
 use crate::source::{Archive, Files, Source, Span, resolve};
 use crate::write_back::{Origin, Recovered, Subtree};
@@ -48,6 +48,8 @@ pub struct Restore<'a> {
 pub struct DataDirPlan {
     dirs: DataDirs,
     state: State,
+    /// Whether there are users or roles at the end of the source, if that lies after the restored moment.
+    has_later_users: bool,
     /// The zxid that `--at` has come to mean.
     pub requested: Zxid,
     /// The zxid at which servers start, in a new epoch.
@@ -105,6 +107,16 @@ impl<'a> Restore<'a> {
         Ok(state)
     }
 
+    /// Whether the source ends with users or roles. An end that cannot be read is a reason to restore an
+    /// earlier moment, and does not prevent it.
+    fn ends_with_users(&self) -> bool {
+        let source = &*self.source;
+        let newest = resolve(source, None, &Silent)
+            .and_then(|(zxid, span)| rebuild(source, &span, zxid, Some(rbac::NODE), &Silent));
+        let document = newest.ok().and_then(|state| state.users_and_roles());
+        document.is_some_and(|document| !document.users.is_empty() || !document.roles.is_empty())
+    }
+
     fn check(&self, state: &State) -> Result<()> {
         if let Err(error) = state.check(&*self.source) {
             if !self.options.allow_unverified {
@@ -136,6 +148,7 @@ impl DataDirPlan {
         if epoch <= known || epoch > data_dir::EPOCH_MAX {
             refuse!("--epoch must be above {known} and at most {}", data_dir::EPOCH_MAX);
         }
+        let has_later_users = from.at.is_some() && restore.ends_with_users();
         let mut state = restore.rebuild(None)?;
         if to.expire_sessions {
             state.close_sessions();
@@ -143,6 +156,7 @@ impl DataDirPlan {
         Ok(DataDirPlan {
             dirs,
             state,
+            has_later_users,
             requested: zxid,
             start: Zxid::new(epoch, 0),
             is_of_ensemble: known > 0,
@@ -167,9 +181,24 @@ impl DataDirPlan {
         self.state.sessions.len()
     }
 
-    pub fn users_and_roles(&self) -> Option<rbac::Document> {
-        let node = self.state.tree.node(self.state.tree.find(rbac::NODE)?);
-        rbac::Document::of_node(node.acl(), node.data(), node.persisted().mzxid)?.ok()
+    /// Says what becomes of users and roles, if there are or were any. They may have changed after
+    /// the end of the source, so even its newest state can revive a password.
+    pub fn access_change(&self) -> Option<String> {
+        match self.state.users_and_roles() {
+            Some(document) => Some(format!(
+                "users, passwords and roles go back to that moment, when access control is {}, \
+                 with {}. Passwords and grants that were revoked since WORK AGAIN, and later ones \
+                 are gone",
+                document.mode.name(),
+                counted(document.users.len(), "user")
+            )),
+            None if self.has_later_users => Some(
+                "that moment has no users and roles yet, so the later ones are gone. That ENDS \
+                 access control, and opens what roles have protected"
+                    .to_owned(),
+            ),
+            None => None,
+        }
     }
 }
 
@@ -195,7 +224,7 @@ fn first_of_next_epoch(source: &dyn Source, zxid: Zxid) -> Result<Option<Zxid>> 
 
 /// The subtree of a state, which is dropped.
 pub(crate) fn extract(state: State, path: &str) -> Result<Recovered> {
-    let Some(subtree) = Subtree::of(&state.tree, path) else {
+    let Some(subtree) = Subtree::of(&state, path) else {
         let moment = state.point();
         refuse!("{path} did not exist at {moment}, or was ephemeral; choose another path or --at")
     };

@@ -7,6 +7,7 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use flate2::Compression;
+use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use jiff::Timestamp;
 use tar::{Builder, Header};
@@ -19,9 +20,21 @@ use crate::{Report, secrets};
 const TAIL_BYTES: u64 = 256 << 10;
 const LOGS_MAX: usize = 6;
 
+/// Whether a file is empty or an earlier bundle. A tar file begins with the name of its first entry.
+fn is_replaceable(path: &Path) -> io::Result<bool> {
+    let file = File::open(path)?;
+    let is_empty = file.metadata()?.len() == 0;
+    let mut name = [0; 100];
+    let is_archive = GzDecoder::new(file).read_exact(&mut name).is_ok();
+    Ok(is_empty || is_archive && String::from_utf8_lossy(&name).contains("report.txt"))
+}
+
 /// Writes the support bundle: configurations and logs with secrets redacted, server responses, file
 /// listings, the events and the report. It contains no node data.
 pub fn write(path: &Path, evidence: &Evidence, report: &Report, events: &str) -> io::Result<()> {
+    if path.is_file() && !is_replaceable(path)? {
+        return Err(io::Error::other("it exists and is no support bundle; name another file"));
+    }
     let file = private_file().write(true).create(true).truncate(true).open(path)?;
     let mut bundle = Bundle(Builder::new(GzEncoder::new(file, Compression::default())));
     bundle.add("report.txt", &report.to_string())?;

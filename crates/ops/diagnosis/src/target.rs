@@ -27,6 +27,11 @@ pub enum Target {
 impl Target {
     /// Parses an argument: a file, a directory, or `host:port,host:port`.
     pub fn parse(word: &str) -> Result<Vec<Target>, String> {
+        if word.split(',').all(|part| part.trim().is_empty()) {
+            return Err(format!(
+                "{word:?} names no server, file or directory; is a variable empty?"
+            ));
+        }
         let path = Path::new(word);
         if path.is_dir() {
             return Ok(vec![Self::folder(path)]);

@@ -154,7 +154,7 @@ fn opening_a_path_does_not_reveal_its_history() {
 fn capabilities_count_on_the_system_nodes() {
     let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
     as_super(&[
-        "role grant app --path / --permissions none --capability observe,operate",
+        "role grant app --yes --path / --permissions none --capability observe,operate",
         APP[1],
         ENABLE,
     ]);

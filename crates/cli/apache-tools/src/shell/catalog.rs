@@ -103,7 +103,13 @@ pub(crate) static COMMANDS: &[Command] = &[
         }),
         ..with(command("delete", "[-v version] path", 2), &[value("v", "version")])
     },
-    with(command("deleteall", "path [-b batch size]", 2), &[value("b", "batch size")]),
+    with(
+        command("deleteall", "path [-b batch size]", 2),
+        &[
+            value("b", "batch size"),
+            flag("yes", "do not ask before deleting everything below /").long("yes"),
+        ],
+    ),
     Command {
         grammar: Grammar {
             options: &[
@@ -123,8 +129,11 @@ pub(crate) static COMMANDS: &[Command] = &[
     ),
     extension(
         with(
-            Command { words: 2..=3, ..command("export", "[-s snapshot] path [file]", 2) },
-            &[value("s", "read it from this snapshot file, not from the server")],
+            Command { words: 2..=3, ..command("export", "[-s snapshot] [--yes] path [file]", 2) },
+            &[
+                value("s", "read it from this snapshot file, not from the server"),
+                flag("y", "do not ask before replacing a file that is no export").long("yes"),
+            ],
         ),
         "write a subtree as JSON, one node a line",
     ),
@@ -165,10 +174,12 @@ pub(crate) static COMMANDS: &[Command] = &[
         with(
             Command {
                 words: 2..=3,
-                ..command("import", "[-f] [-n limit] [--dry-run] path [file]", 2)
+                ..command("import", "[-f] [-n limit] [--dry-run] [--yes] path [file]", 2)
             },
             &[
-                flag("f", "overwrite existing nodes"),
+                flag("f", "overwrite the data and ACLs of existing nodes"),
+                flag("y", "do not ask before opening protected nodes, or importing at /")
+                    .long("yes"),
                 value("n", "advance the sequence counter of a node by at most this (1000000)"),
                 flag("dry-run", "only count what would be created and overwritten").long("dry-run"),
             ],
@@ -375,7 +386,8 @@ impl Command {
         options.sort_by_key(|option| option.name.to_lowercase());
         let left = |option: &Opt| {
             let hyphens = if option.long.is_some() { "--" } else { "-" };
-            format!("{hyphens}{}{}", option.name, if option.takes_value { " <arg>" } else { "" })
+            let name = option.long.unwrap_or(option.name);
+            format!("{hyphens}{name}{}", if option.takes_value { " <arg>" } else { "" })
         };
         let width = options.iter().map(|option| left(option).len()).max().unwrap_or(0);
         options

@@ -4,37 +4,37 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use command_line::private_file;
 use tempfile::TempPath;
 
 /// A regular file is written under a temporary name and renamed when it is complete, so a failed
-/// export leaves neither a part that looks whole nor a ruined earlier export.
+/// export leaves neither a part that looks whole nor a ruined earlier export. Until
+/// then only its owner can read it.
 pub(crate) struct ExportFile {
     file: BufWriter<File>,
     rename: Option<(TempPath, PathBuf)>,
 }
 
 impl ExportFile {
+    /// Whether `path` is like `/dev/stdout`, which can lead to a regular file that the caller holds
+    /// open.
+    pub fn is_stream(path: &Path) -> bool {
+        ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"].iter().any(|top| path.starts_with(top))
+    }
+
     pub fn create(path: &Path) -> io::Result<Self> {
         let existing = fs::metadata(path).ok();
-        // `/dev/stdout` can lead to a regular file that the caller holds open.
-        let is_stream = ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"]
-            .iter()
-            .any(|prefix| path.starts_with(prefix));
-        if is_stream || existing.as_ref().is_some_and(|metadata| !metadata.is_file()) {
+        if Self::is_stream(path) || existing.as_ref().is_some_and(|metadata| !metadata.is_file()) {
             return Ok(ExportFile { file: BufWriter::new(File::create(path)?), rename: None });
         }
-        let mut builder = tempfile::Builder::new();
         let target = match existing {
             // A rename would replace a write-protected file too.
             Some(_) => {
                 File::options().write(true).open(path).and_then(|_| fs::canonicalize(path))?
             }
-            None => {
-                #[cfg(unix)]
-                builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
-                std::path::absolute(link_target(path)?)?
-            }
+            None => std::path::absolute(link_target(path)?)?,
         };
+        let mut builder = tempfile::Builder::new();
         let dir = target.parent().unwrap_or(&target);
         let (file, temporary) = match builder.prefix(".oxkeeper-").tempfile_in(dir) {
             // The file is writable, and its directory is not.
@@ -42,15 +42,6 @@ impl ExportFile {
             temporary => temporary?,
         }
         .into_parts();
-        // Elsewhere it stays private: the target's directory may be what protects the target.
-        if let Some(existing) = existing.filter(|_| temporary.parent() == Some(dir)) {
-            #[cfg(unix)]
-            {
-                use std::os::unix::fs::{MetadataExt, fchown};
-                let _ = fchown(&file, Some(existing.uid()), Some(existing.gid()));
-            }
-            file.set_permissions(existing.permissions())?;
-        }
         Ok(ExportFile { file: BufWriter::new(file), rename: Some((temporary, target)) })
     }
 
@@ -58,13 +49,21 @@ impl ExportFile {
         &mut self.file
     }
 
-    pub fn finish(self) -> io::Result<()> {
+    /// `is_private` says that not every client may read the exported nodes.
+    pub fn finish(self, is_private: bool) -> io::Result<()> {
         let file = self.file.into_inner()?;
         let Some((temporary, target)) = self.rename else { return Ok(()) };
+        // Elsewhere it stays private: the target's directory may be what protects the target.
+        if temporary.parent() == target.parent() {
+            private_file::prepare_to_replace(&file, &target, is_private)?;
+        }
         file.sync_all()?;
         drop(file);
         match temporary.persist(&target) {
             Err(failed) if forbids_rename(&failed.error) => {
+                if is_private {
+                    private_file::close_to_others(&target)?;
+                }
                 let mut target = File::create(target)?;
                 io::copy(&mut File::open(&failed.path)?, &mut target)?;
                 target.sync_all()

@@ -257,7 +257,7 @@ impl<'a> Shell<'a> {
     /// Runs a command that needs the session, and shows events meanwhile.
     async fn run_command(&mut self, words: &[String]) -> Outcome {
         let context = Context {
-            tls: self.port.tls.as_ref(),
+            port: &self.port,
             login: self.login.as_ref(),
             client: &self.client,
             watching: self.client.watching(&self.watcher),
@@ -266,6 +266,7 @@ impl<'a> Shell<'a> {
             stdin_is_script: !self.history.is_empty(),
             version: self.version,
             fails_fast: self.startup.fails_fast,
+            invocation: self.startup.invocation,
         };
         let is_terminal = self.is_terminal;
         let is_endless = matches!(&*words[0], "watch" | "top");

@@ -13,7 +13,10 @@ const PREFETCH: usize = 256;
 
 /// The records of an export, read on a separate thread: a slow producer must not stall the
 /// session.
-pub(crate) struct Records(Receiver<Result<Record, Failure>>);
+pub(crate) struct Records {
+    records: Receiver<Result<Record, Failure>>,
+    peeked: Option<Result<Record, Failure>>,
+}
 
 impl Records {
     /// `name` is for error messages.
@@ -44,11 +47,20 @@ impl Records {
                 let _ = sender.blocking_send(Err(Failure::new(text)));
             }
         });
-        Records(records)
+        Records { records, peeked: None }
     }
 
     pub async fn next(&mut self) -> Result<Option<Record>, Failure> {
-        self.0.recv().await.transpose()
+        self.peek().await;
+        self.peeked.take().transpose()
+    }
+
+    /// The record that [`next`](Self::next) will return, if it is valid.
+    pub async fn peek(&mut self) -> Option<&Record> {
+        if self.peeked.is_none() {
+            self.peeked = self.records.recv().await;
+        }
+        self.peeked.as_ref()?.as_ref().ok()
     }
 }
 
@@ -67,6 +79,7 @@ mod tests {
                 acl: vec!["world:anyone:cdrwa".into()],
                 kind: Kind::Ttl(5000),
                 sequence: Some(-7),
+                is_granted: true,
             },
             Record {
                 path: "/a\"b".into(),
@@ -74,6 +87,7 @@ mod tests {
                 acl: vec!["digest:a:b=:r".into(), "ip:::1:cd".into()],
                 kind: Kind::Ephemeral,
                 sequence: None,
+                is_granted: false,
             },
         ];
         let lines: String =

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use ops::subtree::path::{is_within, relative, walk_order};
 use ops::subtree::{self, Kind, Record};
+use rbac::{Coverage, Document, Table};
 use storage::snapshot::{SnapshotNode, SnapshotReader};
 use storage::vfs::OsVfs;
 
@@ -19,16 +20,27 @@ pub(crate) fn records(file: &Path, root: &str) -> Result<Vec<Record>, Failure> {
     let acls = reader.acls().to_vec();
     let mut records = Vec::new();
     let mut children: HashMap<String, i32> = HashMap::new();
+    let acl_of = |node: &SnapshotNode<'_>| {
+        let acl = acls.iter().find(|(key, _)| *key == node.acl_key);
+        acl.map_or_else(proto::AclList::open, |(_, acl)| acl.clone())
+    };
+    let mut is_granted = false;
     while let Some(node) = reader.next_node().map_err(unreadable)? {
+        if node.path == rbac::NODE {
+            is_granted = match Document::of_node(&acl_of(&node), node.data, node.stat.mzxid) {
+                Some(Ok(document)) => Table::new(document, 0).coverage(root) != Coverage::None,
+                // Servers close everything if they cannot read it.
+                Some(Err(_)) => true,
+                None => false,
+            };
+        }
         if let Some((parent, _)) = node.path.rsplit_once('/')
             && let Some(parent) = below(root, parent)
         {
             *children.entry(parent.to_owned()).or_default() += 1;
         }
         let Some(path) = below(root, &node.path) else { continue };
-        let acl = acls.iter().find(|(key, _)| *key == node.acl_key);
-        let acl = acl.map_or_else(proto::AclList::open, |(_, acl)| acl.clone());
-        records.push(record(path.to_owned(), &node, &acl));
+        records.push(record(path.to_owned(), &node, &acl_of(&node)));
     }
     // Before its checksum is known to be right, nothing of it may be used.
     reader.finish().map_err(unreadable)?;
@@ -40,6 +52,7 @@ pub(crate) fn records(file: &Path, root: &str) -> Result<Vec<Record>, Failure> {
         record.sequence.take_if(|counter| *counter == count);
     }
     records.sort_unstable_by(|left, right| walk_order(&left.path, &right.path));
+    records[0].is_granted = is_granted;
     Ok(records)
 }
 
@@ -50,6 +63,7 @@ fn record(path: String, node: &SnapshotNode<'_>, acl: &proto::AclList) -> Record
         acl: acl.entries().iter().map(subtree::acl_word).collect(),
         kind: Kind::of(node.stat.ephemeral_owner),
         sequence: Some(node.stat.cversion),
+        is_granted: false,
     }
 }
 

@@ -39,6 +39,7 @@ pub enum Invocation {
 /// The words of the program's command line.
 #[derive(Debug)]
 pub(crate) struct Startup {
+    pub invocation: Invocation,
     pub target: TargetArgs,
     /// Whether `-server` has no value, as after a script's variable that is not set.
     pub lacks_server: bool,
@@ -62,6 +63,7 @@ impl Startup {
     ) -> Result<Self, clap::Error> {
         let (shared, mut words) = take_shared_options(words.into_iter().collect());
         let mut startup = Startup {
+            invocation,
             target: TargetArgs::parse("oxkeeper cli", shared)?,
             lacks_server: false,
             read_only: false,
@@ -92,13 +94,13 @@ impl Startup {
                 },
                 "-timeout" => startup.timeout = value().or(startup.timeout),
                 "-client-configuration" => settings.client_configuration = value(),
-                option => startup.set_flag(invocation, option)?,
+                option => startup.set_flag(option)?,
             }
         }
         Ok(startup)
     }
 
-    fn set_flag(&mut self, invocation: Invocation, option: &str) -> Result<(), clap::Error> {
+    fn set_flag(&mut self, option: &str) -> Result<(), clap::Error> {
         match option {
             "-r" => self.read_only = true,
             "-waitforconnection" => self.waits_for_connection = true,
@@ -113,7 +115,7 @@ impl Startup {
             }
             // Java ignores all unknown options, and its scripts may have some. But behind one of
             // ours, or a mistyped address, the command would do what its user has not meant.
-            option if invocation == Invocation::Apache && !resembles_our_option(option) => {}
+            option if self.invocation == Invocation::Apache && !resembles_our_option(option) => {}
             option => {
                 let name = option.trim_start_matches('-').split('=').next().unwrap_or_default();
                 let advice = match TargetArgs::similar_option(name) {

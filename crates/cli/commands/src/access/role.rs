@@ -64,7 +64,7 @@ struct Rights {
     /// observe, operate, backup, restore or all; several are separated by commas
     #[arg(long, alias = "capabilities", value_delimiter = ',')]
     capability: Vec<String>,
-    /// Do not ask, even if a path is no longer protected then
+    /// Do not ask, even if the path is /, or is no longer protected then
     #[arg(long, short)]
     yes: bool,
 }

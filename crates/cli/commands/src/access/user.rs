@@ -25,7 +25,7 @@ A client logs in with `addauth digest USER:PASSWORD`, SASL or its certificate. I
 pub struct Args {
     #[command(subcommand)]
     action: Action,
-    /// Do not ask in a terminal
+    /// Do not ask, even if every address becomes this user
     #[arg(long, short, global = true)]
     yes: bool,
     #[command(flatten)]

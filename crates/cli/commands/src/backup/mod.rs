@@ -21,7 +21,7 @@ struct WriteArgs {
     /// Show what would be done, and change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask
+    /// Do not ask, even if protected nodes are opened or old passwords come back
     #[arg(long, short)]
     yes: bool,
     /// Also reset the data and ACLs of nodes that exist

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use backup::{DataDirOptions, DataDirPlan, Restore, RestoreOptions};
 use clap::ArgGroup;
+use command_line::prompt::confirm;
 use command_line::{Failure, Moment, Output, TargetArgs, time_text};
 use ops::counted;
 use ops::runtime::wait_for;
@@ -78,6 +79,9 @@ impl Args {
     fn restore_subtree(&self, from: &RestoreOptions, output: Output) -> Result<(), Failure> {
         let target = self.target.resolve()?;
         let path = full_path(&target, self.path.as_deref().unwrap_or_default())?;
+        // The root is what `/$NAME` becomes with an empty variable.
+        let is_root = self.path.as_deref() == Some("/");
+        let needs_yes = if is_root { NeedsYes::Always } else { NeedsYes::IfDrastic };
         let terminal = Terminal(output);
         let restore = Restore::open(from, &terminal)?;
         let port = wait_for(target.client_port(output))?;
@@ -85,7 +89,7 @@ impl Args {
             // A wrong address should show before the long replay.
             wait_for(connection.connect())?;
             let recovered = restore.subtree(&path)?;
-            write_back::run(recovered, connection, &self.write, NeedsYes::IfMostIsDeleted, output)?;
+            write_back::run(recovered, connection, &self.write, needs_yes, output)?;
             Ok(())
         })?;
         Ok(())
@@ -105,6 +109,11 @@ impl Args {
             dry_run: self.write.dry_run,
         };
         let mut plan = DataDirPlan::new(from, to, &Terminal(output))?;
+        match plan.access_change() {
+            Some(change) if self.write.dry_run || self.write.yes => output.note(&change),
+            Some(change) => wait_for(confirm(&change))?,
+            None => {}
+        }
         if !self.write.dry_run {
             plan.apply(&Terminal(output))?;
         }
@@ -120,13 +129,6 @@ impl Args {
         let DataDirPlan { requested, start, .. } = plan;
         if plan.is_of_ensemble && matches!(self.at, Some(Moment::Age(_))) {
             output.note(&format!("warning: other members need the same moment: --at {requested}"));
-        }
-        if let Some(document) = plan.users_and_roles() {
-            output.note(&format!(
-                "users, passwords and roles are those of that moment: access control is {}, with {}",
-                document.mode.name(),
-                counted(document.users.len(), "user")
-            ));
         }
         let point = plan.point();
         let nodes = plan.nodes();

@@ -13,7 +13,8 @@ use crate::process::report_interruption;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum NeedsYes {
     Always,
-    IfMostIsDeleted,
+    /// If the plan opens protected nodes, or deletes most of the subtree.
+    IfDrastic,
 }
 
 /// Writes `recovered` to the ensemble. With `--json`, plan and result are one object at the end.
@@ -80,6 +81,10 @@ fn confirm(
     match prompt::agrees(&format!("{unprinted_plan}Proceed? [y/N]")) {
         Some(true) => Ok(()),
         Some(false) => Err(Failure::new("nothing was changed")),
+        None if !plan.openings().is_empty() => Err(Failure::new(format!(
+            "nothing was changed: {}. Pass --yes to proceed",
+            plan.openings().join("; ")
+        ))),
         None if needs_yes == NeedsYes::Always => Err(Failure::new(
             "nothing was changed: there is no terminal to ask on. Pass --yes to proceed",
         )),

@@ -6,10 +6,11 @@ use std::fs::{self, Metadata};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Component, Path, PathBuf};
 
+use command_line::private_file::{self, is_public};
 use command_line::{Failure, Output};
 use tempfile::TempPath;
 
-use super::manifest::{ExecMarker, Manifest};
+use super::manifest::{ExecMarker, Known, Manifest, digest};
 
 pub(super) enum Entry {
     Directory,
@@ -26,6 +27,8 @@ pub(super) struct Directory {
     pending: Entries,
     /// Set before the first change, if there is a command to run.
     marker: Option<ExecMarker>,
+    /// Whether the user has agreed to replace files that no pull has written.
+    pub replaces_foreign_files: bool,
 }
 
 /// Paths are relative to the directory.
@@ -33,15 +36,23 @@ pub(super) struct Directory {
 pub(super) struct Changes {
     pub written: Vec<String>,
     pub deleted: Vec<String>,
+    /// Files whose znode is gone, but which have content that no pull has written.
+    pub kept: Vec<String>,
     pub failures: Vec<Failure>,
     /// Whether a directory that was written earlier has been removed.
     pub misses_directory: bool,
 }
 
 enum Prepared {
-    Unchanged,
-    Written,
-    Staged(TempPath),
+    /// It is as it should be, and this is known about it.
+    Unchanged(Option<Known>),
+    CreatedDirectory,
+    Staged(Staged),
+}
+
+struct Staged {
+    file: TempPath,
+    known: Known,
 }
 
 impl Changes {
@@ -59,12 +70,39 @@ impl Directory {
         // The first update names all that are to stay.
         let pending = manifest.entries().keys().map(|relative| (relative.clone(), None)).collect();
         let marker = has_exec.then(|| manifest.exec_marker());
-        Ok(Directory { root, manifest, pending, marker })
+        Ok(Directory { root, manifest, pending, marker, replaces_foreign_files: false })
     }
 
     /// How many files earlier pulls have written.
     pub fn pulled_files(&self) -> usize {
-        self.manifest.entries().values().filter(|is_directory| !**is_directory).count()
+        let is_pulled =
+            |known: &&Known| matches!(known, Known::Written { .. } | Known::Created(false));
+        self.manifest.entries().values().filter(is_pulled).count()
+    }
+
+    /// The files that `entries` would replace although no pull has written them.
+    pub fn foreign_files<'a>(&self, entries: &'a Entries) -> Vec<&'a str> {
+        let is_foreign = |relative: &str, data: &[u8]| {
+            self.resolve(relative).is_ok_and(|path| self.is_foreign(relative, &path, data))
+        };
+        let files = entries.iter().filter_map(|(relative, entry)| match entry {
+            Some(Entry::File { data, .. }) if is_foreign(relative, data) => Some(relative.as_str()),
+            _ => None,
+        });
+        files.collect()
+    }
+
+    /// Whether writing `data` to `path` would lose something that no pull has put there.
+    fn is_foreign(&self, relative: &str, path: &Path, data: &[u8]) -> bool {
+        let Ok(existing) = fs::symlink_metadata(path) else { return false };
+        if !existing.is_file() {
+            return !existing.is_dir();
+        }
+        match self.manifest.entries().get(relative) {
+            Some(Known::Written { .. } | Known::Created(false)) => false,
+            Some(Known::Matched { matched }) if has_digest(path, matched) => false,
+            _ => !has_content(path, &existing, data),
+        }
     }
 
     pub fn exec_marker(&self) -> Option<&ExecMarker> {
@@ -97,8 +135,8 @@ impl Directory {
         self.pending = pending;
         if let Err(error) = self.manifest.save() {
             output.note(&format!(
-                "cannot record the written files, so a later run will not delete them: {error}; \
-                 set XDG_STATE_HOME to a writable directory"
+                "cannot record the written files, so a later run will not delete them, and will ask \
+                 before it replaces them: {error}; set XDG_STATE_HOME to a writable directory"
             ));
         }
         changes
@@ -110,12 +148,12 @@ impl Directory {
         pending: &'a Entries,
         changes: &mut Changes,
         failed: &mut BTreeSet<String>,
-    ) -> Option<Vec<(&'a str, TempPath)>> {
+    ) -> Option<Vec<(&'a str, Staged)>> {
         // A file that becomes a directory must make room, and the reverse.
         for (relative, entry) in pending {
             let is_directory = entry.as_ref().map(|entry| matches!(entry, Entry::Directory));
-            if is_directory.zip(self.manifest.entries().get(relative)).is_some_and(|(a, b)| a != *b)
-            {
+            let was_directory = self.manifest.entries().get(relative).map(Known::is_directory);
+            if is_directory.zip(was_directory).is_some_and(|(is, was)| is != was) {
                 let prefix = format!("{relative}/");
                 let below = pending.range(prefix.clone()..).map(|(path, _)| path);
                 let below: Vec<_> = below.take_while(|path| path.starts_with(&prefix)).collect();
@@ -129,12 +167,11 @@ impl Directory {
             let Some(entry) = entry else { continue };
             match self.prepare(relative, entry) {
                 Ok(Prepared::Staged(file)) => staged.push((relative.as_str(), file)),
-                Ok(done) => {
-                    self.manifest.set(relative, Some(matches!(entry, Entry::Directory)));
-                    if matches!(done, Prepared::Written) {
-                        self.mark_exec();
-                        changes.written.push(relative.clone());
-                    }
+                Ok(Prepared::Unchanged(known)) => self.manifest.set(relative, known),
+                Ok(Prepared::CreatedDirectory) => {
+                    self.manifest.set(relative, Some(Known::DIRECTORY));
+                    self.mark_exec();
+                    changes.written.push(relative.clone());
                 }
                 Err(error) => {
                     changes.failures.push(self.failure("write", relative, &error));
@@ -155,17 +192,17 @@ impl Directory {
     fn commit(
         &mut self,
         pending: &Entries,
-        staged: Vec<(&str, TempPath)>,
+        staged: Vec<(&str, Staged)>,
         changes: &mut Changes,
         failed: &mut BTreeSet<String>,
     ) {
         if !staged.is_empty() {
             self.mark_exec();
         }
-        for (relative, file) in staged {
+        for (relative, Staged { file, known }) in staged {
             match self.resolve(relative).and_then(|path| Ok(file.persist(path)?)) {
                 Ok(()) => {
-                    self.manifest.set(relative, Some(false));
+                    self.manifest.set(relative, Some(known));
                     changes.written.push(relative.to_owned());
                 }
                 Err(error) => {
@@ -187,34 +224,44 @@ impl Directory {
     fn prepare(&self, relative: &str, entry: &Entry) -> io::Result<Prepared> {
         let path = self.resolve(relative)?;
         let existing = metadata(&path)?;
+        let known = self.manifest.entries().get(relative);
         let Entry::File { data, is_private } = entry else {
             return match existing {
-                Some(existing) if existing.is_dir() => Ok(Prepared::Unchanged),
+                Some(existing) if existing.is_dir() => Ok(Prepared::Unchanged(known.cloned())),
                 Some(_) => Err(not_a_directory(&path)),
-                None => fs::create_dir(&path).map(|()| Prepared::Written),
+                None => fs::create_dir(&path).map(|()| Prepared::CreatedDirectory),
             };
         };
         if existing.as_ref().is_some_and(Metadata::is_dir) {
             return Err(io::Error::other("a directory is in its place; remove it"));
         }
-        let file = existing.filter(Metadata::is_file);
-        let may_stay =
-            |file: &Metadata| file.len() == data.len() as u64 && !(*is_private && is_public(file));
-        if file.as_ref().is_some_and(may_stay) && fs::read(&path).is_ok_and(|old| old == *data) {
-            return Ok(Prepared::Unchanged);
+        if let Some(file) = existing.filter(|file| has_content(&path, file, data)) {
+            let known = match known {
+                Some(Known::Written { .. } | Known::Created(false)) => {
+                    Known::Written { written: digest(data) }
+                }
+                _ => Known::Matched { matched: digest(data) },
+            };
+            // Another account's file can only be replaced.
+            if *is_private && is_public(&file) && private_file::close_to_others(&path).is_err() {
+                return Ok(Prepared::Staged(Staged { file: stage(&path, data, true)?, known }));
+            }
+            return Ok(Prepared::Unchanged(Some(known)));
         }
-        stage(&path, data, file.as_ref(), *is_private).map(Prepared::Staged)
+        if !self.replaces_foreign_files && self.is_foreign(relative, &path, data) {
+            let reason =
+                "no pull has written its content; move it away, or pass --yes to replace it";
+            return Err(io::Error::other(reason));
+        }
+        let known = Known::Written { written: digest(data) };
+        Ok(Prepared::Staged(Staged { file: stage(&path, data, *is_private)?, known }))
     }
 
-    /// Deletes an entry if a pull wrote it.
+    /// Deletes an entry if it is as a pull wrote it. A directory with other files in it stays.
     fn remove(&mut self, relative: &str, changes: &mut Changes, failed: &mut BTreeSet<String>) {
-        let Some(&is_directory) = self.manifest.entries().get(relative) else { return };
-        self.mark_exec();
-        match self.delete(relative, is_directory) {
-            Ok(was_there) => {
-                self.manifest.set(relative, None);
-                changes.deleted.extend(was_there.then(|| relative.to_owned()));
-            }
+        let Some(known) = self.manifest.entries().get(relative) else { return };
+        match self.delete(relative, known, changes) {
+            Ok(()) => self.manifest.set(relative, None),
             Err(error) => {
                 changes.failures.push(self.failure("delete", relative, &error));
                 failed.insert(relative.to_owned());
@@ -222,18 +269,23 @@ impl Directory {
         }
     }
 
-    /// Returns whether it was deleted. A directory with other files in it stays.
-    fn delete(&self, relative: &str, is_directory: bool) -> io::Result<bool> {
-        let Ok(path) = self.resolve(relative) else { return Ok(false) };
-        match metadata(&path)? {
-            Some(found) if is_directory && found.is_dir() => match fs::remove_dir(&path) {
-                Err(error) if error.kind() == ErrorKind::DirectoryNotEmpty => Ok(false),
-                removed => removed.map(|()| true),
-            },
-            Some(found) if !is_directory && found.is_file() => {
-                fs::remove_file(&path).map(|()| true)
-            }
-            _ => Ok(false),
+    fn delete(&self, relative: &str, known: &Known, changes: &mut Changes) -> io::Result<()> {
+        let Ok(path) = self.resolve(relative) else { return Ok(()) };
+        let Some(found) = metadata(&path)? else { return Ok(()) };
+        let is_ours = match known {
+            Known::Written { written } => found.is_file() && has_digest(&path, written),
+            Known::Matched { .. } => false,
+            Known::Created(true) => found.is_dir(),
+            Known::Created(false) => found.is_file(),
+        };
+        if !is_ours {
+            changes.kept.extend(found.is_file().then(|| relative.to_owned()));
+            return Ok(());
+        }
+        self.mark_exec();
+        match if found.is_dir() { fs::remove_dir(&path) } else { fs::remove_file(&path) } {
+            Err(error) if error.kind() == ErrorKind::DirectoryNotEmpty => Ok(()),
+            removed => removed.map(|()| changes.deleted.push(relative.to_owned())),
         }
     }
 
@@ -258,44 +310,22 @@ impl Directory {
     }
 }
 
-/// Writes a complete copy beside `path`, to be renamed over it. The permissions are kept unless they
-/// let everybody read a private value, and so is the owner where the system allows it.
-pub(super) fn stage(
-    path: &Path,
-    data: &[u8],
-    existing: Option<&Metadata>,
-    is_private: bool,
-) -> io::Result<TempPath> {
-    // Its files have mode 0600.
-    let mut builder = tempfile::Builder::new();
-    #[cfg(unix)]
-    if existing.is_none() && !is_private {
-        // The umask applies, as for any new file.
-        builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
-    }
-    let mut file = builder.prefix(".oxkeeper-").tempfile_in(path.parent().unwrap_or(path))?;
+/// Writes a complete copy beside `path`, to be renamed over it.
+pub(super) fn stage(path: &Path, data: &[u8], is_private: bool) -> io::Result<TempPath> {
+    let dir = path.parent().unwrap_or(path);
+    let mut file = tempfile::Builder::new().prefix(".oxkeeper-").tempfile_in(dir)?;
     file.write_all(data)?;
-    if let Some(existing) = existing {
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::{MetadataExt, fchown};
-            let _ = fchown(file.as_file(), Some(existing.uid()), Some(existing.gid()));
-        }
-        if !(is_private && is_public(existing)) {
-            file.as_file().set_permissions(existing.permissions())?;
-        }
-    }
+    private_file::prepare_to_replace(file.as_file(), path, is_private)?;
     file.as_file().sync_all()?;
     Ok(file.into_temp_path())
 }
 
-/// Whether every user may read it.
-#[cfg_attr(windows, expect(unused_variables))]
-fn is_public(file: &Metadata) -> bool {
-    #[cfg(unix)]
-    return std::os::unix::fs::MetadataExt::mode(file) & 0o004 != 0;
-    #[cfg(windows)]
-    false
+fn has_content(path: &Path, file: &Metadata, data: &[u8]) -> bool {
+    file.is_file() && file.len() == data.len() as u64 && fs::read(path).is_ok_and(|old| old == data)
+}
+
+fn has_digest(path: &Path, expected: &str) -> bool {
+    command_line::read_value(path).is_ok_and(|content| digest(&content) == expected)
 }
 
 fn metadata(path: &Path) -> io::Result<Option<Metadata>> {

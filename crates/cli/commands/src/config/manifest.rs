@@ -1,5 +1,5 @@
-//! Remembers which entries of a directory came from a subtree, so that a pull deletes only those,
-//! and whether `--exec` is still due. The record is kept in the user's state directory, where
+//! Remembers which entries of a directory a pull has written, so that it deletes or replaces only
+//! those, and whether `--exec` is still due. The record is kept in the user's state directory, where
 //! programs that read DIR do not see it.
 
 use std::collections::BTreeMap;
@@ -7,16 +7,41 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::directory::stage;
 
-/// Whether each relative path is a directory; `None` if it is no longer there.
-type Updates = BTreeMap<String, Option<bool>>;
+/// What a pull knows about an entry.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(super) enum Known {
+    /// A pull has written this file, with content of this digest.
+    Written { written: String },
+    /// Somebody else has written this file, and a pull has found it equal to its znode.
+    Matched { matched: String },
+    /// A pull has created a directory (true), or a file whose digest it did not record (false).
+    Created(bool),
+}
+
+impl Known {
+    pub const DIRECTORY: Known = Known::Created(true);
+
+    pub fn is_directory(&self) -> bool {
+        *self == Known::DIRECTORY
+    }
+}
+
+pub(super) fn digest(content: &[u8]) -> String {
+    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// By relative path; `None` for an entry that is no longer there.
+type Updates = BTreeMap<String, Option<Known>>;
 
 /// The file is a sequence of JSON objects, each of which updates those before it.
 pub(super) struct Manifest {
-    entries: BTreeMap<String, bool>,
+    entries: BTreeMap<String, Known>,
     unsaved: Updates,
     /// How many updates may be appended before the file is written anew.
     room: usize,
@@ -27,31 +52,31 @@ impl Manifest {
     /// What is missing or damaged in the record is not deleted.
     pub fn load(dir: &Path, subtree: &str) -> Self {
         let key = [dir.as_os_str().as_encoded_bytes(), subtree.as_bytes()].join(&0);
-        let name: String = Sha256::digest(key).iter().map(|byte| format!("{byte:02x}")).collect();
+        let name = digest(&key);
         let file = command_line::state_dir().map(|state| state.join("pulled").join(name));
         let json = file.as_ref().and_then(|file| fs::read(file).ok()).unwrap_or_default();
         let mut manifest =
             Manifest { entries: BTreeMap::new(), unsaved: Updates::new(), room: 0, file };
         let records = serde_json::Deserializer::from_slice(&json).into_iter::<Updates>();
-        for (relative, is_directory) in records.map_while(Result::ok).flatten() {
-            manifest.set(&relative, is_directory);
+        for (relative, known) in records.map_while(Result::ok).flatten() {
+            manifest.set(&relative, known);
         }
         manifest.unsaved.clear();
         manifest
     }
 
-    /// Whether each relative path is a directory.
-    pub fn entries(&self) -> &BTreeMap<String, bool> {
+    /// By relative path.
+    pub fn entries(&self) -> &BTreeMap<String, Known> {
         &self.entries
     }
 
-    pub fn set(&mut self, relative: &str, is_directory: Option<bool>) {
-        let previous = match is_directory {
-            Some(is_directory) => self.entries.insert(relative.to_owned(), is_directory),
+    pub fn set(&mut self, relative: &str, known: Option<Known>) {
+        let previous = match known.clone() {
+            Some(known) => self.entries.insert(relative.to_owned(), known),
             None => self.entries.remove(relative),
         };
-        if previous != is_directory {
-            self.unsaved.insert(relative.to_owned(), is_directory);
+        if previous != known {
+            self.unsaved.insert(relative.to_owned(), known);
         }
     }
 
@@ -70,7 +95,7 @@ impl Manifest {
             }
             _ => {
                 file.parent().map_or(Ok(()), fs::create_dir_all)?;
-                stage(file, &serde_json::to_vec(&self.entries)?, None, true)?.persist(file)?;
+                stage(file, &serde_json::to_vec(&self.entries)?, true)?.persist(file)?;
                 self.room = self.entries.len();
             }
         }

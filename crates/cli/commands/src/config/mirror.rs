@@ -4,8 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use client::{Client, Data, Error, ErrorCode, Event, EventKind, Watcher, Zxid, perms};
-use command_line::{Failure, Output};
+use client::{Client, Data, Error, ErrorCode, Event, EventKind, Watcher, Zxid};
+use command_line::{Failure, Grants, Output};
+use ops::access::coverage::Coverage;
 use ops::subtree;
 use ops::subtree::path::parent;
 use recipes::ClientSource;
@@ -18,8 +19,13 @@ use crate::retry::Retry;
 const BATCH: usize = 64;
 /// How long writes may keep the copy from being consistent before the caller hears of it.
 const SETTLE_MAX: Duration = Duration::from_secs(30);
+/// Servers send no event for a new ACL or grant, so these are read again: this often, and for
+/// each node a little more rarely, which bounds the load.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL_PER_NODE: Duration = Duration::from_millis(20);
 
-pub(super) struct Mirror {
+pub(super) struct Mirror<'a> {
+    grants: &'a Grants,
     source: ClientSource,
     client: Client,
     watcher: Watcher,
@@ -31,6 +37,9 @@ pub(super) struct Mirror {
     /// Since the last [`take_changes`](Self::take_changes).
     changed: BTreeSet<String>,
     is_synced: bool,
+    next_check: Instant,
+    /// Set when a node may no longer be read. Servers withhold its events from then on.
+    refusal: Option<Error>,
 }
 
 struct Node {
@@ -39,10 +48,11 @@ struct Node {
     is_private: bool,
 }
 
-impl Mirror {
-    pub fn new(source: &ClientSource, root: &str) -> Self {
+impl<'a> Mirror<'a> {
+    pub fn new(source: &ClientSource, grants: &'a Grants, root: &str) -> Self {
         let client = source.client();
         Mirror {
+            grants,
             source: source.clone(),
             watcher: client.watcher(),
             client,
@@ -52,6 +62,8 @@ impl Mirror {
             stale_children: BTreeSet::new(),
             changed: BTreeSet::new(),
             is_synced: false,
+            next_check: Instant::now() + CHECK_INTERVAL,
+            refusal: None,
         }
     }
 
@@ -64,13 +76,29 @@ impl Mirror {
         self.nodes.len() <= 1
     }
 
-    /// Waits until there is something to read. Cancel safe.
+    /// Why the copy can no longer follow the subtree.
+    pub fn refusal(&self) -> Option<&Error> {
+        self.refusal.as_ref()
+    }
+
+    /// Waits until there is something to read, or a node has become private. Cancel safe.
     pub async fn stale(&mut self) {
-        while self.is_current() {
-            match self.watcher.next().await {
-                Some(event) => self.on_event(event),
+        let known_changes = self.changed.len();
+        loop {
+            if Instant::now() >= self.next_check {
+                // After a lost connection or session, the next check or read does the same.
+                let _ = self.check_protection().await;
+                let nodes = u32::try_from(self.nodes.len()).unwrap_or(u32::MAX);
+                self.next_check = Instant::now() + CHECK_INTERVAL + CHECK_INTERVAL_PER_NODE * nodes;
+            }
+            if !self.is_current() || self.changed.len() > known_changes || self.refusal.is_some() {
+                return;
+            }
+            match tokio::time::timeout_at(self.next_check.into(), self.watcher.next()).await {
+                Ok(Some(event)) => self.on_event(event),
                 // The next read finds that the session has ended.
-                None => drop(self.stale_data.insert(self.root.clone())),
+                Ok(None) => drop(self.stale_data.insert(self.root.clone())),
+                Err(_) => {}
             }
         }
     }
@@ -83,7 +111,10 @@ impl Mirror {
         let mut losses = 0;
         loop {
             let error = match self.read_until_consistent().await {
-                Ok(is_consistent) => return Ok(is_consistent),
+                Ok(is_consistent) => match self.check_grants(self.changed.clone()).await {
+                    Ok(()) => return Ok(is_consistent),
+                    Err(error) => error,
+                },
                 Err(error) => error,
             };
             match error.code() {
@@ -97,7 +128,7 @@ impl Mirror {
                 ErrorCode::ThrottledOp => tokio::time::sleep(backoff.next_pause()).await,
                 _ => {
                     self.source.recover(&self.client, error.into()).await?;
-                    let mut fresh = Mirror::new(&self.source, &self.root);
+                    let mut fresh = Mirror::new(&self.source, self.grants, &self.root);
                     fresh.changed.append(&mut self.changed);
                     fresh.changed.extend(std::mem::take(&mut self.nodes).into_keys());
                     *self = fresh;
@@ -214,6 +245,56 @@ impl Mirror {
         Ok(are_unchanged)
     }
 
+    async fn check_protection(&mut self) -> Result<(), Error> {
+        let mut paths = BTreeSet::from_iter(self.nodes.keys().cloned());
+        paths.insert(self.root.clone());
+        for batch in Vec::from_iter(&paths).chunks(BATCH) {
+            let acls = Vec::from_iter(batch.iter().map(|path| self.client.acl(path)));
+            for (path, acl) in batch.iter().zip(acls) {
+                match if_exists(acl.await) {
+                    Ok(Some((acl, _))) if !subtree::is_world_readable(&acl) => {
+                        self.make_private(path)
+                    }
+                    Ok(_) => {}
+                    Err(error) if error.code() == ErrorCode::NoAuth => {
+                        self.make_private(path);
+                        self.refusal = Some(error);
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        self.check_grants(paths).await
+    }
+
+    /// Makes those of `paths` private that a role protects, or may protect.
+    async fn check_grants(&mut self, mut paths: BTreeSet<String>) -> Result<(), Error> {
+        paths.retain(|path| self.nodes.get(path).is_some_and(|node| !node.is_private));
+        if paths.is_empty() {
+            return Ok(());
+        }
+        let of_root = self.grants.coverage(&self.client, &self.root).await?;
+        for path in paths {
+            let coverage = match of_root {
+                Some(Coverage::Part) => self.grants.coverage(&self.client, &path).await?,
+                _ => of_root,
+            };
+            if matches!(coverage, Some(Coverage::Whole) | None) {
+                self.make_private(&path);
+            }
+        }
+        Ok(())
+    }
+
+    fn make_private(&mut self, path: &str) {
+        if let Some(node) = self.nodes.get_mut(path)
+            && !node.is_private
+        {
+            node.is_private = true;
+            self.changed.insert(path.to_owned());
+        }
+    }
+
     /// A path stays stale until it has been read, so that an error loses nothing.
     async fn read_data(&mut self) -> Result<(), Error> {
         let watching = self.client.watching(&self.watcher);
@@ -222,10 +303,7 @@ impl Mirror {
         {
             match if_exists(data.await)?.zip(if_exists(acl.await)?) {
                 Some(((data, stat), (acl, _))) => {
-                    let is_private = !acl.entries().iter().any(|entry| {
-                        entry.perms & perms::READ != 0
-                            && entry.id == client::Id::new("world", "anyone")
-                    });
+                    let is_private = !subtree::is_world_readable(&acl);
                     let node = Node { data, mzxid: stat.mzxid, is_private };
                     if self.nodes.insert(path.clone(), node).is_none() {
                         self.stale_children.insert(path.clone());

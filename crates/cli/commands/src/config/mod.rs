@@ -13,9 +13,6 @@ mod source;
 use command_line::{Outcome, Output, TargetArgs};
 use ops::subtree::path::child_prefix;
 
-/// Fewer deletions are an ordinary edit.
-const MANY_DELETIONS: usize = 3;
-
 const EXAMPLES: &str = "\
 Examples:
   oxkeeper config push ./nginx /config/nginx

@@ -5,16 +5,19 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use command_line::prompt::confirm;
-use command_line::{Connection, Failure, Outcome, Output, exit_code, znode_path};
+use command_line::{Connection, Failure, Grants, Outcome, Output, exit_code, znode_path};
+use ops::counted;
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
 
-use super::MANY_DELETIONS;
-use super::directory::{Changes, Directory};
+use super::directory::{Changes, Directory, Entries};
 use super::manifest::ExecMarker;
 use super::mirror::Mirror;
 use crate::process::{ShellCommand, until_terminated};
 use crate::retry::Retry;
+
+/// Fewer deletions are an ordinary edit.
+const MANY_DELETIONS: usize = 3;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -24,24 +27,32 @@ pub(super) struct Args {
     /// A shell command to run after files have changed, once all are written
     #[arg(long, value_name = "COMMAND")]
     exec: Option<OsString>,
-    /// Do not ask before deleting all files because the subtree is empty; --watch never asks
+    /// Do not ask before replacing files that no pull wrote, or before deleting all files because
+    /// the subtree is empty
     #[arg(long, short)]
     yes: bool,
     /// The root of the subtree
     #[arg(value_parser = znode_path)]
     path: String,
-    /// The directory to write; only files that a pull wrote are ever deleted from it
+    /// The directory to write; only files that a pull wrote, and nobody edited, are ever deleted from it
     #[arg(value_parser = command_line::local_dir())]
     dir: PathBuf,
 }
 
 impl Args {
     pub async fn run(&self, connection: &Connection, output: Output) -> Outcome {
-        if self.watch {
-            let follow = connection.while_readable(&self.path, self.follow(connection, output));
-            return until_terminated(follow).await;
-        }
-        let mut mirror = Mirror::new(&(&connection.connect().await?).into(), &self.path);
+        let grants = Grants::open(&connection.port, output)?;
+        let outcome = if self.watch {
+            until_terminated(self.follow(connection, &grants, output)).await
+        } else {
+            self.pull_once(connection, &grants, output).await
+        };
+        grants.close().await;
+        outcome
+    }
+
+    async fn pull_once(&self, connection: &Connection, grants: &Grants, output: Output) -> Outcome {
+        let mut mirror = Mirror::new(&(&connection.connect().await?).into(), grants, &self.path);
         if !mirror.settle().await? {
             return Err(Failure::new(format!("{}; nothing was written", self.unsettled())));
         }
@@ -49,7 +60,7 @@ impl Args {
             let error = client::Error::new(client::ErrorCode::NoNode).at(&self.path);
             return Err(error.because("create it with `oxkeeper config push`").into());
         }
-        let directory = self.open()?;
+        let mut directory = self.open()?;
         let files = directory.pulled_files();
         if mirror.is_empty() && files >= MANY_DELETIONS && !self.yes {
             let path = &self.path;
@@ -59,8 +70,20 @@ impl Args {
             ))
             .await?;
         }
+        let entries = mirror.take_changes(output);
+        if !self.yes
+            && let foreign @ [first, ..] = &directory.foreign_files(&entries)[..]
+        {
+            confirm(&format!(
+                "this replaces {} in {} that no pull has written, the first being {first}",
+                counted(foreign.len(), "file"),
+                self.dir.display()
+            ))
+            .await?;
+            directory.replaces_foreign_files = true;
+        }
         let was_exec_due = is_exec_due(&directory);
-        let (directory, changes) = write(directory, &mut mirror, output).await?;
+        let (directory, changes) = write(directory, entries, output).await?;
         changes.failures.iter().for_each(|failure| output.failure(failure));
         let reported = output.result(self.summary(&changes), &self.summary_json(&changes));
         if !changes.failures.is_empty() {
@@ -73,10 +96,15 @@ impl Args {
         }
     }
 
-    async fn follow(&self, connection: &Connection, output: Output) -> Result<Infallible, Failure> {
+    async fn follow(
+        &self,
+        connection: &Connection,
+        grants: &Grants,
+        output: Output,
+    ) -> Result<Infallible, Failure> {
         let mut directory = self.open()?;
         connection.connect().await?;
-        let mut mirror = Mirror::new(&connection.source, &self.path);
+        let mut mirror = Mirror::new(&connection.source, grants, &self.path);
         let mut is_due = is_exec_due(&directory);
         let mut backoff = Retry::default();
         let mut retry_at = None;
@@ -92,12 +120,18 @@ impl Args {
                 output.note(&format!("{}; still trying", self.unsettled()));
             }
             if !mirror.root_exists() {
+                check_readable(&mirror)?;
                 let path = &self.path;
                 output.note(&format!("{path} does not exist; keeping the files until it does"));
                 continue;
             }
             let changes;
-            (directory, changes) = write(directory, &mut mirror, output).await?;
+            (directory, changes) = write(directory, mirror.take_changes(output), output).await?;
+            if changes.misses_directory {
+                mirror.mark_all_changed();
+            }
+            // Only now, when the files of such nodes are closed to others.
+            check_readable(&mirror)?;
             is_due |= !changes.is_empty();
             let previous = std::mem::take(&mut problems);
             problems.extend(
@@ -121,7 +155,9 @@ impl Args {
     }
 
     fn open(&self) -> Result<Directory, Failure> {
-        Directory::open(&self.dir, &self.path, self.exec.is_some())
+        let mut directory = Directory::open(&self.dir, &self.path, self.exec.is_some())?;
+        directory.replaces_foreign_files = self.yes;
+        Ok(directory)
     }
 
     fn unsettled(&self) -> String {
@@ -166,6 +202,13 @@ impl Args {
     }
 }
 
+fn check_readable(mirror: &Mirror<'_>) -> Result<(), Failure> {
+    match mirror.refusal() {
+        Some(refusal) => Err(refusal.clone().into()),
+        None => Ok(()),
+    }
+}
+
 /// Whether an earlier run has changed files without a successful `--exec`.
 fn is_exec_due(directory: &Directory) -> bool {
     directory.exec_marker().is_some_and(ExecMarker::is_set)
@@ -179,17 +222,18 @@ fn without_temporary_name(message: &str) -> String {
 /// Writes on another thread, so that a slow disk does not stall the session.
 async fn write(
     mut directory: Directory,
-    mirror: &mut Mirror,
+    entries: Entries,
     output: Output,
 ) -> Result<(Directory, Changes), Failure> {
-    let entries = mirror.take_changes(output);
     let written = tokio::task::spawn_blocking(move || {
         let changes = directory.update(entries, output);
         (directory, changes)
     });
     let (directory, changes) = written.await.map_err(|error| Failure::new(error.to_string()))?;
-    if changes.misses_directory {
-        mirror.mark_all_changed();
+    for file in &changes.kept {
+        output.note(&format!(
+            "{file} has no znode any more, but stays: no pull has written its content"
+        ));
     }
     Ok((directory, changes))
 }

@@ -1,17 +1,20 @@
 //! `oxkeeper config push`
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use client::{Acl, AclList, Client, CreateMode, ErrorCode, Id, NewNode, Op, perms};
 use command_line::prompt::confirm;
 use command_line::{Connection, Failure, Outcome, Output, znode_path};
+use ops::counted;
+use ops::subtree::is_world_readable;
+use ops::subtree::path::parent;
 use recipes::{Tree, TreeCache};
 use serde_json::json;
 
-use super::exclude::{Pattern, is_bookkeeping};
+use super::exclude::Pattern;
 use super::source::{self, Files};
-use super::{MANY_DELETIONS, child_prefix, descendants};
+use super::{child_prefix, descendants};
 use crate::process::report_interruption;
 
 /// The default of `jute.maxbuffer`: the longest request that a server accepts.
@@ -22,6 +25,9 @@ const OP_OVERHEAD: usize = 56;
 /// How often the push starts over after a concurrent change or a connection loss.
 const ATTEMPTS_MAX: u32 = 10;
 
+/// The ACL of each new znode that takes its parent's.
+type Acls<'a> = BTreeMap<&'a str, AclList>;
+
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     /// Keep znodes that have no file in DIR, instead of deleting them
@@ -30,7 +36,7 @@ pub(super) struct Args {
     /// Neither push nor delete what has this name, or this path below DIR; * and ? are wildcards
     #[arg(long, value_name = "PATTERN", value_parser = Pattern::parse)]
     exclude: Vec<Pattern>,
-    /// Do not ask before deleting most of the subtree
+    /// Do not ask before deleting znodes, or before a push to /
     #[arg(long, short)]
     yes: bool,
     /// Restrict new znodes to the identity of this client
@@ -59,11 +65,12 @@ impl Args {
         let files = source::read(&self.dir, &self.path, &self.exclude, file_bytes_max)?;
         let client = connection.connect().await?;
         let mut applied = 0;
-        let mut agreed = 0;
+        let mut agreed = None;
         for attempt in 1.. {
             let tree = TreeCache::start(&client, &self.path).await?.snapshot();
-            let ops = self.plan(&files, &tree)?;
-            let transactions = limits.split(&ops, &files);
+            let acls = self.acls_of_new_nodes(&client, &files, &tree).await?;
+            let ops = self.plan(&files, &tree, &acls)?;
+            let transactions = limits.split(&ops, &files, &acls);
             if transactions.len() > 1 {
                 output.note(&format!(
                     "the changes do not fit into one transaction (jute.maxbuffer) and take {}; \
@@ -75,18 +82,26 @@ impl Args {
                 print_changes(&ops, &self.path, output)?;
                 break;
             }
-            if let Some((deleted, plan)) = self.mass_deletion(&files, &tree, &ops)
-                && deleted > agreed
-                && applied == 0
-                && !self.yes
-            {
+            // After a concurrent change, the plan may delete other znodes than the user has seen.
+            let lost = self.lost(&files, &ops);
+            let needs_consent = !lost.is_empty() || self.path == "/" && !ops.is_empty();
+            let is_agreed = agreed.as_ref().is_some_and(|agreed| lost.is_subset(agreed));
+            if needs_consent && !is_agreed && !self.yes {
+                if applied > 0 {
+                    return Err(Failure::new(format!(
+                        "others have created znodes below {} meanwhile; the push is incomplete, run \
+                         it again",
+                        self.path
+                    )));
+                }
+                let plan = self.describe(&tree, &ops, &lost);
                 confirm(&format!("on {}, {plan}", connection.port.servers)).await?;
-                agreed = deleted;
+                agreed = Some(lost);
             }
             if attempt == 1 {
                 report_interruption(output, "the push may be incomplete; run it again")?;
             }
-            let result = self.apply(&client, &tree, &transactions, &mut applied).await;
+            let result = self.apply(&client, &files, &tree, &transactions, &mut applied).await;
             match result {
                 Ok(()) => return self.print_summary(&ops, applied, output),
                 Err(error) if is_conflict(&error) && attempt < ATTEMPTS_MAX => {}
@@ -96,30 +111,63 @@ impl Args {
         Ok(0)
     }
 
-    /// The number of deletions and the plan, if most of the subtree would be deleted. Bookkeeping
-    /// does not count.
-    fn mass_deletion(&self, files: &Files, tree: &Tree, ops: &[Op<'_>]) -> Option<(usize, String)> {
-        let counts = |path: &str| !is_bookkeeping(self.relative(path));
-        let is_lost = |path: &str| counts(path) && !files.contains_key(path);
-        let lost =
-            changes(ops, &self.path).filter(|(action, path)| *action == "delete" && is_lost(path));
-        let deleted = lost.count();
-        let is_managed = |path: &str| counts(path) && !self.is_kept(tree, path);
-        let present = descendants(tree, &self.path).filter(|(path, _)| is_managed(path));
-        let (present, stay) = present.fold((0, 0), |(present, stay), (path, _)| {
-            (present + 1, stay + usize::from(files.get(path).is_some_and(Option::is_some)))
+    /// The znodes that are deleted, or that lose their value to become an empty directory.
+    fn lost(&self, files: &Files, ops: &[Op<'_>]) -> BTreeSet<String> {
+        let lost = ops.iter().filter_map(|op| match op {
+            Op::Delete { path, .. } => Some((*path).to_owned()),
+            Op::Set { path, .. } if self.is_directory(files, path) => Some((*path).to_owned()),
+            _ => None,
         });
-        let is_most = 2 * deleted > present && (deleted >= MANY_DELETIONS || stay == 0);
-        is_most.then(|| {
-            let [created, updated, _] = self.counts(ops);
-            let dir = self.dir.display();
-            let plan = format!(
-                "pushing {dir} would delete {deleted} of the {present} znodes below {}, create \
-                 {created} and update {updated} (--dry-run lists them, --keep deletes none)",
-                self.path
-            );
-            (deleted, plan)
-        })
+        lost.collect()
+    }
+
+    fn describe(&self, tree: &Tree, ops: &[Op<'_>], lost: &BTreeSet<String>) -> String {
+        let [created, updated, deleted] = self.counts(ops);
+        let first = lost.first().map(|path| format!(". The first to lose its value is {path}"));
+        format!(
+            "pushing {} would delete {deleted} of the {} below {}, create {created} and update \
+             {updated} (--dry-run lists them, --keep deletes none){}",
+            self.dir.display(),
+            counted(descendants(tree, &self.path).count(), "znode"),
+            self.path,
+            first.unwrap_or_default()
+        )
+    }
+
+    /// The root is written only to detect concurrent pushes, and keeps its data.
+    fn is_directory(&self, files: &Files, path: &str) -> bool {
+        path != self.path && files.get(path).is_some_and(Option::is_none)
+    }
+
+    /// Below a znode that not everybody may read, new ones are protected in the same way.
+    async fn acls_of_new_nodes<'a>(
+        &self,
+        client: &Client,
+        files: &'a Files,
+        tree: &Tree,
+    ) -> Result<Acls<'a>, Failure> {
+        let new = || files.keys().filter(|path| !self.private && !tree.contains_key(*path));
+        let parents: BTreeSet<_> = new().filter_map(|path| parent(path)).collect();
+        let existing = parents.into_iter().filter(|parent| tree.contains_key(*parent));
+        let mut protected = Acls::new();
+        for (parent, reply) in Vec::from_iter(existing.map(|parent| (parent, client.acl(parent)))) {
+            let acl = match reply.await {
+                // The transaction fails for that too, and the push starts over.
+                Err(error) if error.code() == ErrorCode::NoNode => continue,
+                reply => reply?.0,
+            };
+            if !is_world_readable(&acl) {
+                let is_usable = !acl.entries().iter().any(is_masked);
+                protected.insert(parent, if is_usable { acl } else { creator_only() });
+            }
+        }
+        // Sorted by path, a parent precedes its children.
+        for path in new() {
+            if let Some(acl) = parent(path).and_then(|parent| protected.get(parent)).cloned() {
+                protected.insert(path, acl);
+            }
+        }
+        Ok(protected)
     }
 
     /// Of a path below the root; empty for the root.
@@ -145,13 +193,19 @@ impl Args {
     }
 
     /// The operations that make `tree` equal to `files`. Each fails if its node has changed since.
-    fn plan<'a>(&self, files: &'a Files, tree: &'a Tree) -> Result<Vec<Op<'a>>, Failure> {
+    fn plan<'a>(
+        &self,
+        files: &'a Files,
+        tree: &'a Tree,
+        acls: &Acls<'_>,
+    ) -> Result<Vec<Op<'a>>, Failure> {
         let mut ops = Vec::new();
-        let mut deleted = BTreeSet::new();
         let delete = |path: &'a String| Op::Delete { path, version: Some(tree[path].stat.version) };
         for (path, data) in files {
             let Some(node) = tree.get(path) else {
-                ops.push(self.create(path, data.as_deref()));
+                let acl = acls.get(path.as_str()).cloned().unwrap_or_else(|| self.acl());
+                let node = data.as_deref().map_or(CreateMode::Persistent.into(), NewNode::from);
+                ops.push(Op::Create { path, node: node.acl(acl) });
                 continue;
             };
             let has_children = descendants(tree, path).next().is_some();
@@ -165,19 +219,14 @@ impl Args {
                 Some(data) if node.data.bytes() != Some(data) => {
                     ops.push(Op::Set { path, data, version: Some(node.stat.version) });
                 }
-                // Only `create` can set the null data that marks a directory without children.
-                None if node.data.bytes().is_some() && self.may_recreate(files, tree, path) => {
-                    let below: Vec<_> = descendants(tree, path).map(|(path, _)| path).collect();
-                    ops.extend(below.iter().rev().map(|path| delete(path)));
-                    deleted.extend(below);
-                    ops.extend([delete(path), self.create(path, None)]);
+                // Null data marks a directory without children.
+                None if node.data.bytes().is_some() && self.ends_empty(files, tree, path) => {
+                    ops.push(Op::Set { path, data: &[], version: Some(node.stat.version) });
                 }
                 _ => {}
             }
         }
-        let is_obsolete = |path: &&String| {
-            !files.contains_key(*path) && !deleted.contains(path) && !self.is_kept(tree, path)
-        };
+        let is_obsolete = |path: &&String| !files.contains_key(*path) && !self.is_kept(tree, path);
         ops.extend(tree.keys().rev().filter(|_| !self.keep).filter(is_obsolete).map(delete));
         // A write to the root makes concurrent pushes conflict instead of merging.
         if let Some((path, root)) = tree.get_key_value(&self.path).filter(|_| !ops.is_empty()) {
@@ -188,40 +237,34 @@ impl Args {
         Ok(ops)
     }
 
-    /// Whether a znode that becomes a directory has no descendants that stay.
-    fn may_recreate(&self, files: &Files, tree: &Tree, path: &str) -> bool {
-        let has_children = descendants(tree, path).next().is_some();
-        let keeps_children = has_children && (self.keep || has_files_below(files, path));
-        path != self.path && !keeps_children && !self.is_kept(tree, path)
-    }
-
-    fn create<'a>(&self, path: &'a str, data: Option<&'a [u8]>) -> Op<'a> {
-        let node = data.map_or(CreateMode::Persistent.into(), NewNode::from);
-        Op::Create { path, node: node.acl(self.acl()) }
+    /// Whether a znode becomes a directory without children, and may lose its value for that.
+    fn ends_empty(&self, files: &Files, tree: &Tree, path: &str) -> bool {
+        path != self.path
+            && !self.keep
+            && !has_files_below(files, path)
+            && !self.is_kept(tree, path)
     }
 
     fn acl(&self) -> AclList {
-        if self.private {
-            vec![Acl { perms: perms::ALL, id: Id::new("auth", "") }].into()
-        } else {
-            AclList::open()
-        }
+        if self.private { creator_only() } else { AclList::open() }
     }
 
     async fn apply(
         &self,
         client: &Client,
+        files: &Files,
         tree: &Tree,
         transactions: &[&[Op<'_>]],
         applied: &mut usize,
     ) -> Result<(), client::Error> {
         for ops in transactions {
-            let mut result = client.multi(ops).await;
+            let send = || client.multi_with_nulls(ops, |path| self.is_directory(files, path));
+            let mut result = send().await;
             if tree.is_empty()
                 && result.as_ref().is_err_and(|error| error.code() == ErrorCode::NoNode)
             {
                 let parents = recipes::Parents::create(client, &self.path, &self.acl()).await?;
-                result = client.multi(ops).await;
+                result = send().await;
                 parents.finish().await?;
             }
             result?;
@@ -245,6 +288,19 @@ impl Args {
         });
         output.result(text, &json).map(|()| 0)
     }
+}
+
+fn creator_only() -> AclList {
+    vec![Acl { perms: perms::ALL, id: Id::new("auth", "") }].into()
+}
+
+/// Without the permission ADMIN, a server shows `x` in place of a digest.
+fn is_masked(entry: &Acl) -> bool {
+    entry.id.scheme() == "digest" && entry.id.text().ends_with(":x")
+}
+
+fn entry_bytes(entry: &Acl) -> usize {
+    3 * size_of::<i32>() + entry.id.scheme().len() + entry.id.text().len()
 }
 
 fn has_files_below(files: &Files, path: &str) -> bool {
@@ -304,7 +360,12 @@ impl Limits {
     }
 
     /// Cuts the operations into as few transactions as their order allows.
-    fn split<'a, 'b>(&self, ops: &'a [Op<'b>], files: &Files) -> Vec<&'a [Op<'b>]> {
+    fn split<'a, 'b>(
+        &self,
+        ops: &'a [Op<'b>],
+        files: &Files,
+        acls: &Acls<'_>,
+    ) -> Vec<&'a [Op<'b>]> {
         let mut transactions = Vec::new();
         let mut start = 0;
         let mut bytes = 0;
@@ -312,7 +373,9 @@ impl Limits {
             let size = self.op_overhead
                 + match op {
                     Op::Create { path, .. } => {
-                        path.len() + files[*path].as_ref().map_or(0, Vec::len)
+                        let inherited = acls.get(path).into_iter().flat_map(AclList::entries);
+                        let acl_bytes: usize = inherited.map(entry_bytes).sum();
+                        path.len() + files[*path].as_ref().map_or(0, Vec::len) + acl_bytes
                     }
                     Op::Set { path, data, .. } => path.len() + data.len(),
                     Op::Delete { path, .. } | Op::Check { path, .. } => path.len(),

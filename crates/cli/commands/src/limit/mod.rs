@@ -6,6 +6,7 @@ use admin_types::Tenant;
 use admin_types::limits::Limits;
 use admin_types::query::Query;
 use client::{Client, ErrorCode};
+use command_line::prompt::confirm;
 use command_line::{Connection, Failure, Outcome, Output, TargetArgs};
 use ops::limits as store;
 use serde_json::json;
@@ -29,6 +30,9 @@ except that the ephemerals of a path count for the ensemble. Changes need an adm
 pub struct Args {
     #[command(subcommand)]
     action: Action,
+    /// Do not ask before changing the limits of /
+    #[arg(long, short, global = true)]
+    yes: bool,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
 }
@@ -63,6 +67,14 @@ impl Args {
             }
             Action::List => None,
         };
+        if let Action::Set { tenant, .. } | Action::Remove { tenant } = &self.action
+            && tenant.is_root()
+            && !self.yes
+        {
+            let servers = target.name();
+            confirm(&format!("on {servers}, this changes the limits of /, and so of every client"))
+                .await?;
+        }
         let connection =
             target.ensemble_port(output).await?.without_chroot().open_for_administration(output)?;
         let done = self.execute(&connection, tenant, output).await;

@@ -21,6 +21,10 @@ pub(super) struct TenantArgs {
 }
 
 impl TenantArgs {
+    pub(super) fn is_root(&self) -> bool {
+        self.path.as_deref() == Some("/")
+    }
+
     /// A path is relative to `chroot`.
     pub(super) fn parse(&self, chroot: &str) -> Result<Tenant, Failure> {
         let (option, tenant) = match (&self.path, &self.identity, &self.address) {

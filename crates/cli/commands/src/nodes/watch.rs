@@ -22,7 +22,7 @@ each other quickly may be skipped; `oxkeeper changes --follow` has each one.
 Examples:
   oxkeeper watch /app/config                          the value, and each new one
   oxkeeper watch -r /app                              the path of each node that changes
-  oxkeeper watch /app/config --exec '[ $OXKEEPER_EVENT = deleted ] || cat > app.conf'")]
+  oxkeeper watch /app/config --exec 'cat > app.conf'")]
 pub struct Args {
     /// The node, which need not exist yet
     #[arg(value_parser = lenient_znode_path)]
@@ -31,10 +31,12 @@ pub struct Args {
     #[arg(long, short, short_alias = 'R')]
     recursive: bool,
     /// Run this shell command instead of printing. It gets the value on standard input, the path
-    /// in OXKEEPER_PATH, and present, created, changed or deleted in OXKEEPER_EVENT. After a deletion
-    /// its input is empty
+    /// in OXKEEPER_PATH, and present, created or changed in OXKEEPER_EVENT
     #[arg(long, value_name = "COMMAND")]
     exec: Option<OsString>,
+    /// Run the command after a deletion too, with empty input and deleted in OXKEEPER_EVENT
+    #[arg(long, requires = "exec")]
+    on_delete: bool,
     /// It always follows
     #[arg(long, hide = true)]
     follow: bool,
@@ -86,7 +88,11 @@ impl Args {
         output: Output,
     ) -> Result<(), Failure> {
         let value = node.and_then(|node| node.data.bytes());
-        if let Some(line) = &self.exec {
+        if self.exec.is_some() && node.is_none() && !self.on_delete {
+            output.note(&format!(
+                "{path} was deleted; the command runs for that only with --on-delete"
+            ));
+        } else if let Some(line) = &self.exec {
             let variables = [("OXKEEPER_PATH", path), ("OXKEEPER_EVENT", event)];
             let code = ShellCommand::run_with(line, value.unwrap_or_default(), &variables).await?;
             if code != 0 {

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use client::{AclList, CreateMode, ErrorCode, NewNode};
+use command_line::prompt::confirm;
 use command_line::{
     Failure, Outcome, Output, TargetArgs, check_piped_value, escape_controls, lenient_znode_path,
     literal_value, oversize_hint, positive_duration, read_value, znode_path,
@@ -59,6 +60,9 @@ pub struct Set {
     /// Only if the node has this version
     #[arg(long, short, value_name = "VERSION", value_parser = clap::value_parser!(i32).range(0..))]
     version: Option<i32>,
+    /// Do not ask before changing /
+    #[arg(long, short)]
+    yes: bool,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
 }
@@ -70,6 +74,9 @@ impl Set {
         with_client(&self.target, output, async |client| {
             if let Some(file) = &self.value.file {
                 check_piped_value(client, path, file, &value).await?;
+            }
+            if path == "/" && !self.yes {
+                confirm("this replaces the value of / (is a variable empty?)").await?;
             }
             let advice = "; `oxkeeper create` makes it";
             let stat = client.set(path, &value, self.version).await;

@@ -11,7 +11,7 @@ fn a_directory_round_trips_and_changes_in_one_transaction() {
     fs::write(fixture.path("src/binary"), (0..=255).cycle().take(500_000).collect::<Vec<u8>>())
         .unwrap();
     let sync = || {
-        let pushed = fixture.run("config push src /apps/web");
+        let pushed = fixture.run("config push --yes src /apps/web");
         fixture.run("config pull /apps/web dst --exec :: echo x >> runs");
         fixture.sh("diff -r -x local src dst; test -f dst/local");
         pushed
@@ -59,7 +59,8 @@ fn a_pull_never_leaves_its_directory() {
           ln -s ../outside/file dst/file; zk create -p /c/dir/file x; zk create /c/file y
           zk create '/c/..\escape' z; zk create /c/{long} z; zk create -p /c/real/file z"
     ));
-    fixture.fails("config pull /c dst", 1, "symbolic link");
+    fixture.fails("config pull /c dst", 1, "the first being file");
+    fixture.fails("config pull --yes /c dst", 1, "symbolic link");
     assert_eq!(
         (fixture.read("dst/file"), fixture.read(r"dst/..\escape")),
         ("y".into(), "z".into())
@@ -83,7 +84,7 @@ fn a_watch_runs_the_command_after_each_complete_change() {
         ("echo 2 > src/a; echo 2 > src/b; echo 2 > src/c", "2 2 2\n"),
         ("rm src/a src/b", "2\n"),
     ] {
-        fixture.sh(&format!(r#"{change}; "$OX" config push src /c"#));
+        fixture.sh(&format!(r#"{change}; "$OX" config push --yes src /c"#));
         log += content;
         fixture.await_file("log", &log);
     }
@@ -109,19 +110,21 @@ fn a_push_skips_bookkeeping_and_neither_writes_nor_deletes_what_is_excluded() {
                 echo a > ..2026_03_01_09_30_00.42/a; ln -s ..2026_03_01_09_30_00.42 ..data; \
                 ln -s ..data/a a; touch .git/HEAD .env sub/b.bak; mkfifo sub/pipe; \
                 zk create -p /c/old/c.bak; for n in 1 2 3 4; do zk create -p /c/.git/$n; done");
-    fixture.run("config push --exclude *.bak --exclude sub/pipe src /c");
+    fixture.run("config push --yes --exclude *.bak --exclude sub/pipe src /c");
     let found = fixture.sh("zk find /c | grep ^/c/");
     assert_eq!(found, "/c/.env\n/c/a\n/c/old\n/c/old/c.bak\n/c/sub\n");
 }
 
 #[test]
-fn a_push_that_deletes_most_of_the_subtree_needs_consent() {
+fn a_push_that_deletes_needs_consent() {
     let fixture = Fixture::new();
     fixture.sh("mkdir src empty wrong; touch src/a src/b src/c src/d wrong/a wrong/x");
     fixture.run("config push src /c");
     fixture.fails("config push empty /c", 1, "delete 4 of the 4 znodes below /c");
     fixture.fails("config push wrong /c", 1, "--yes");
     assert_eq!(fixture.run("config push src /c"), "/c is up to date\n");
+    fixture.sh("rm src/d");
+    fixture.fails("config push src /c", 1, "delete 1 of the 4");
     assert!(fixture.run("config push --yes wrong /c").contains("3 deleted"));
     fixture.fails("config push empty /c", 1, "delete 2 of the 2");
 }

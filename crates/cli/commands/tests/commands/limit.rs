@@ -94,7 +94,7 @@ fn every_rate_delays_and_replies_keep_their_order() {
         ("--path /app", "--writes 100", OpCode::Multi, request::multi(&parts), 26),
         ("--identity alice", "--reads 100", OpCode::GetData, get.clone(), 51),
         ("--address 127.0.0.0/8", "--bytes 20000", OpCode::GetData, get, 11),
-        ("--path /", "--bytes 20000", OpCode::SetData, set_data("/app", 10_000), 2),
+        ("--path / --yes", "--bytes 20000", OpCode::SetData, set_data("/app", 10_000), 2),
     ] {
         fixture.run(&format!("limit set {tenant} {limit}"));
         let began = Instant::now();

@@ -6,6 +6,7 @@ mod config;
 mod limit;
 mod lock;
 mod nodes;
+mod protection;
 mod services;
 #[cfg(target_os = "linux")]
 mod supervision;

@@ -47,7 +47,8 @@ fn watch_prints_each_value_or_runs_a_command() {
     let fixture = Fixture::new();
     fixture.run("create /a v1");
     let _values = fixture.spawn("values", "watch /a");
-    let _events = fixture.spawn("events", r#"watch /a --exec :: echo "$OXKEEPER_EVENT $(cat)""#);
+    let _events =
+        fixture.spawn("events", r#"watch /a --on-delete --exec :: echo "$OXKEEPER_EVENT $(cat)""#);
     for (command, value, event) in [
         ("get /a", "v1\n", "present v1\n"),
         ("set /a $(date)", "$(date)\n", "changed $(date)\n"),
@@ -67,11 +68,12 @@ fn the_example_of_watch_keeps_its_file_when_the_node_is_deleted() {
     fixture.run("create /a v1");
     let help = fixture.run("watch --help");
     let example = help.split_once("--exec '").unwrap().1.trim_end().trim_end_matches('\'');
-    let _watch =
-        fixture.spawn("events", &format!("watch /a --exec :: {example}; echo $OXKEEPER_EVENT"));
+    let mut watch = fixture.command(&format!("watch /a --exec :: {example}; echo $OXKEEPER_EVENT"));
+    let events = fs::File::create(fixture.path("events")).unwrap();
+    let _watch = Running(watch.stdout(events.try_clone().unwrap()).stderr(events).spawn().unwrap());
     fixture.await_file("events", "present\n");
     fixture.run("rm /a");
-    fixture.await_file("events", "deleted\n");
+    fixture.await_file("events", "only with --on-delete\n");
     assert_eq!(fixture.read("app.conf"), "v1");
 }
 

@@ -67,7 +67,7 @@ fn an_ensemble_shares_its_limits_and_is_shown_whole() {
     let mut ensemble = EnsembleOptions::voters([ServerKind::Ox; 3]).start().unwrap();
     let servers: Vec<_> = ensemble.addrs().iter().map(ToString::to_string).collect();
     let all = format!("--servers {}", servers.join(","));
-    fixture.run(&format!("limit set --servers {} --path / --ephemerals 1", servers[0]));
+    fixture.run(&format!("limit set --servers {} --path / --yes --ephemerals 1", servers[0]));
     let hello = testkit::client::Hello::with_timeout_ms(60_000);
     let mut owner = ensemble.connect(2, &hello).unwrap();
     owner.auth("digest", b"alice:x").unwrap();

@@ -29,6 +29,8 @@ pub struct Undelete<'a> {
     pub dry_run: bool,
     pub overwrite: bool,
     pub partial: bool,
+    /// As `--yes` for a plan that opens protected nodes.
+    pub confirm: bool,
     /// Whether the caller may read the node at this path, with this ACL.
     pub may_read: &'a dyn Fn(&str, &AclList) -> bool,
     /// Counts all that the undelete holds.
@@ -87,8 +89,12 @@ impl Undelete<'_> {
             max_sequence_steps: None,
             partial: self.partial,
         };
-        let reply_bytes = self.reply_bytes;
-        let limits = Restrictions { hidden_ancestors, memory: self.memory, reply_bytes };
+        let limits = Restrictions {
+            hidden_ancestors,
+            memory: self.memory,
+            reply_bytes: self.reply_bytes,
+            may_open: self.confirm,
+        };
         Ok(write_back::restore_once(&subtree, &origin, client, &args, &limits)?)
     }
 

@@ -34,16 +34,3 @@ pub(super) fn admits_children(acl: &AclList) -> bool {
     const NEEDED: i32 = perms::READ | perms::CREATE | perms::DELETE;
     acl.entries().iter().any(|entry| entry.id.is_anyone() && entry.perms & NEEDED == NEEDED)
 }
-
-/// Without the permission ADMIN, a server shows `x` in place of a digest.
-pub(super) fn is_same(shown: &AclList, wanted: &AclList) -> bool {
-    let is_same = |(shown, wanted): (&Acl, &Acl)| {
-        let user = shown.id.text().strip_suffix('x').filter(|user| user.ends_with(':'));
-        let is_masked = (shown.id.scheme(), wanted.id.scheme()) == ("digest", "digest")
-            && user.is_some_and(|user| wanted.id.text().starts_with(user));
-        shown.perms == wanted.perms && (shown.id == wanted.id || is_masked)
-    };
-    let shown = shown.entries();
-    let wanted = wanted.entries();
-    shown.len() == wanted.len() && shown.iter().zip(wanted).all(is_same)
-}

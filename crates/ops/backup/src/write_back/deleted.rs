@@ -7,7 +7,7 @@ use ops::subtree::path::{is_within, parent};
 use proto::{Txn, Zxid};
 use tree::DataTree;
 
-use super::{NODE_BYTES, Node, Subtree, is_ephemeral};
+use super::{NODE_BYTES, Node, Subtree, granted_paths, is_ephemeral};
 use crate::deletion::Deletion;
 use crate::error::Result;
 use crate::replay::State;
@@ -36,6 +36,7 @@ pub(crate) fn collect(
 ) -> Result<Deleted> {
     let mut collector = Collector::default();
     let mut has_emptied = false;
+    let granted = granted_paths(&state, root);
     let mut tree_bytes = 0;
     source.scan(deletion.before, &mut |header, txn| {
         let record = decode(source, header, txn)?;
@@ -59,7 +60,7 @@ pub(crate) fn collect(
         let is_done = header.zxid >= deletion.last;
         Ok(if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     })?;
-    Ok(Deleted { subtree: collector.into_subtree(root), has_emptied })
+    Ok(Deleted { subtree: collector.into_subtree(root, granted), has_emptied })
 }
 
 impl Subtree {
@@ -130,7 +131,7 @@ impl Collector {
         tree.find(root).is_some_and(|id| tree.child_ids(id).all(is_gone))
     }
 
-    fn into_subtree(self, root: &str) -> Option<Subtree> {
+    fn into_subtree(self, root: &str, granted: Vec<String>) -> Option<Subtree> {
         // Sorted by path, a parent precedes its children.
         let mut nodes: Vec<Node> = self.nodes.into_values().collect();
         nodes.retain(|node| node.path != "/" || root == "/");
@@ -145,6 +146,6 @@ impl Collector {
         }
         let top = index_of(&nodes, root)?;
         nodes[..top].iter_mut().for_each(|ancestor| ancestor.counter = 0);
-        Some(Subtree { nodes, top, ephemerals: self.ephemerals })
+        Some(Subtree { nodes, top, ephemerals: self.ephemerals, granted })
     }
 }

@@ -18,6 +18,7 @@ use serde_json::Value;
 use tree::{DataTree, NodeId};
 
 use crate::error::{Error, Result, refuse};
+use crate::replay::State;
 pub(crate) use deleted::{Deleted, collect as collect_deleted};
 use ops::subtree::path::{is_within, join};
 pub use plan::Plan;
@@ -57,6 +58,8 @@ pub struct Subtree {
     top: usize,
     /// Left out.
     ephemerals: usize,
+    /// The paths that roles protected at that time, in and above the subtree.
+    granted: Vec<String>,
 }
 
 struct Node {
@@ -87,6 +90,8 @@ pub(crate) struct Restrictions<'a> {
     pub memory: &'a Account,
     /// The most that a node's data or ACL can take.
     pub reply_bytes: usize,
+    /// Whether the caller has agreed to open protected nodes.
+    pub may_open: bool,
 }
 
 /// The refusal for a caller who may not read what would be restored.
@@ -111,9 +116,15 @@ pub fn check_path(path: &str) -> Result<()> {
 
 impl Subtree {
     /// `None` if there is no such node, or only an ephemeral one.
-    pub(crate) fn of(tree: &DataTree, root: &str) -> Option<Self> {
+    pub(crate) fn of(state: &State, root: &str) -> Option<Self> {
+        let tree = &state.tree;
         let id = tree.find(root).filter(|id| !is_ephemeral(tree, *id))?;
-        let mut subtree = Subtree { nodes: Vec::new(), top: 0, ephemerals: 0 };
+        let mut subtree = Subtree {
+            nodes: Vec::new(),
+            top: 0,
+            ephemerals: 0,
+            granted: granted_paths(state, root),
+        };
         let mut parent = None;
         for (end, _) in root.match_indices('/').skip(1) {
             let ancestor = subtree.push(tree, tree.find(&root[..end])?, &root[..end], parent);
@@ -184,6 +195,19 @@ impl Node {
     fn name(&self) -> &str {
         path::name(&self.path).unwrap_or_default()
     }
+}
+
+/// The highest paths in or above the subtree at `root` on which a grant is enforced.
+fn granted_paths(state: &State, root: &str) -> Vec<String> {
+    let Some(document) = state.users_and_roles() else { return Vec::new() };
+    let table = rbac::Table::new(document, 0);
+    if table.coverage(root) == rbac::Coverage::None {
+        return Vec::new();
+    }
+    let mut paths = table.document().granted_paths();
+    paths.retain(|path| is_within(path, root) || is_within(root, path));
+    paths.retain(|path| table.protected_top(path) == Some(*path));
+    paths.into_iter().map(str::to_owned).collect()
 }
 
 fn is_ephemeral(tree: &DataTree, id: NodeId) -> bool {

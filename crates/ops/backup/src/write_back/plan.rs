@@ -1,9 +1,11 @@
 //! Compares the nodes to restore with the ensemble's.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use client::{Client, Error, ErrorCode};
-use ops::{counted, subtree};
+use ops::access::coverage::{self, Coverage};
+use ops::subtree::path::is_within;
+use ops::{counted, escape_controls, subtree};
 use proto::{AclList, Data, Stat, path};
 
 use super::{Node, Subtree, WriteOptions, acl, join};
@@ -43,6 +45,10 @@ pub struct Plan<'a> {
     pub(super) steps: Vec<u32>,
     /// The nodes to delete, parents first.
     pub(super) extras: Vec<String>,
+    /// The existing nodes whose old ACL allows more than their present one.
+    pub(super) loosened: Vec<&'a str>,
+    /// The tops of what is written that roles protected then, and that none protects now.
+    ungranted: Vec<&'a str>,
 }
 
 impl<'a> Plan<'a> {
@@ -56,7 +62,15 @@ impl<'a> Plan<'a> {
         let nodes = &subtree.nodes;
         let actions = vec![Action::Create; nodes.len()];
         let steps = nodes.iter().map(|node| node.counter).collect();
-        let mut plan = Plan { subtree, args, actions, steps, extras: Vec::new() };
+        let mut plan = Plan {
+            subtree,
+            args,
+            actions,
+            steps,
+            extras: Vec::new(),
+            loosened: Vec::new(),
+            ungranted: Vec::new(),
+        };
         client.sync("/").await?;
         let mut progress = observer.progress(Unit::NodesCompared, None);
         // Below a missing node nothing needs to be asked.
@@ -86,6 +100,7 @@ impl<'a> Plan<'a> {
         if args.prune {
             plan.find_extras(&client).await?;
         }
+        plan.find_ungranted(&client).await?;
         Ok(plan)
     }
 
@@ -118,6 +133,23 @@ impl<'a> Plan<'a> {
         let kept =
             nodes.filter(|(_, _, action)| !matches!(action, Action::Create | Action::Blocked));
         kept.count() + self.extras.len()
+    }
+
+    /// A sentence for each way in which the plan gives others access.
+    pub fn openings(&self) -> Vec<String> {
+        let loosened = self.loosened.first().map(|first| {
+            format!(
+                "the old ACLs OPEN {} to clients that lack access now, the first being {first}",
+                counted(self.loosened.len(), "node")
+            )
+        });
+        let ungranted = self.ungranted.iter().map(|path| {
+            format!(
+                "a role protected {path} at that time, but no grant covers it now, which OPENS it \
+                 to every client that its ACLs admit"
+            )
+        });
+        loosened.into_iter().chain(ungranted).map(|text| escape_controls(&text)).collect()
     }
 
     /// What was asked for and cannot be done.
@@ -158,7 +190,7 @@ impl<'a> Plan<'a> {
         data: Result<(Data, Stat), Error>,
         acl: Result<(AclList, Stat), Error>,
     ) -> Result<bool, Error> {
-        let node = &self.subtree.nodes[index];
+        let node: &'a Node = &self.subtree.nodes[index];
         let (action, counter) = match data.and_then(|data| Ok((data, acl?.0))) {
             Err(error) if error.code() == ErrorCode::NoNode => return Ok(false),
             Err(error) if error.code() == ErrorCode::NoAuth => (Action::Unreadable, u32::MAX),
@@ -166,7 +198,7 @@ impl<'a> Plan<'a> {
             Ok(((_, stat), _)) if stat.ephemeral_owner != 0 => (Action::Blocked, u32::MAX),
             Ok(((data, stat), acl)) => {
                 let sets_data = data != node.data;
-                let sets_acl = !acl::is_same(&acl, &node.acl);
+                let sets_acl = !subtree::is_same_acl(&acl, &node.acl);
                 let action = if acl::is_temporary(&acl) && sets_acl {
                     // Other data than none was written by someone else.
                     let may_set = data == Data::NULL || self.args.overwrite;
@@ -174,6 +206,9 @@ impl<'a> Plan<'a> {
                 } else if node.is_only_parent || !(sets_data || sets_acl) {
                     Action::Same
                 } else if self.args.overwrite {
+                    if subtree::gained_permissions(&acl, &node.acl) != 0 {
+                        self.loosened.push(&node.path);
+                    }
                     Action::Overwrite { sets_data, sets_acl }
                 } else {
                     Action::Keep
@@ -184,6 +219,32 @@ impl<'a> Plan<'a> {
         self.actions[index] = action;
         self.steps[index] = node.counter.saturating_sub(counter);
         Ok(action != Action::Blocked)
+    }
+
+    async fn find_ungranted(&mut self, client: &Client) -> Result<(), Error> {
+        use Action::{Create, Finish, Overwrite};
+        let subtree = self.subtree;
+        let root = subtree.nodes[subtree.top].path.as_str();
+        // For each grant, the path that must be protected so that all its written nodes are.
+        let mut tops = BTreeMap::new();
+        for (index, node, action) in self.nodes() {
+            if matches!(action, Create | Finish { .. } | Overwrite { .. })
+                && let Some(granted) = subtree.granted.iter().find(|it| is_within(&node.path, it))
+            {
+                let above = if index < subtree.top { node.path.as_str() } else { root };
+                tops.entry(granted).or_insert(if is_within(granted, root) {
+                    granted
+                } else {
+                    above
+                });
+            }
+        }
+        for top in tops.into_values() {
+            if coverage::ask(client, top).await? != Some(Coverage::Whole) {
+                self.ungranted.push(top);
+            }
+        }
+        Ok(())
     }
 
     async fn find_extras(&mut self, client: &Client) -> Result<(), Error> {

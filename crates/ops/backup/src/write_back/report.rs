@@ -83,6 +83,7 @@ impl<'a> Report<'a> {
         json["sequence_log_bytes"] = self.counter_log_bytes.into();
         json["complete"] = warnings.is_empty().into();
         json["warnings"] = json!(warnings);
+        json["opens"] = json!(self.plan.openings());
         for Group { key, paths, .. } in &self.groups {
             json[key] = paths.len().into();
             json["paths"][key] = json!(paths[..paths.len().min(paths_max)]);
@@ -132,6 +133,7 @@ impl<'a> Report<'a> {
                 counted(self.plan.subtree.ephemerals, "ephemeral node")
             ));
         }
+        lines.extend(self.plan.openings().iter().map(|opening| format!("Warning: {opening}")));
         lines.join("\n")
     }
 

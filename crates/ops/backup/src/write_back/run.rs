@@ -66,6 +66,11 @@ impl<'a> Plan<'a> {
         // What others have created since the plan was shown stays.
         let announced: HashSet<_> = self.extras.iter().collect();
         rest.extras.retain(|path| announced.contains(path));
+        // So does what they have closed.
+        let announced: HashSet<_> = self.loosened.iter().collect();
+        if let Some(path) = rest.loosened.iter().find(|path| !announced.contains(path)) {
+            return Err(client::Error::new(ErrorCode::BadVersion).at(path));
+        }
         let mut warnings = apply::apply(client, &rest, attempt, observer).await?;
         let known = self.shortfalls();
         warnings
@@ -83,7 +88,7 @@ pub(crate) fn restore_once(
     restrictions: &Restrictions<'_>,
 ) -> Result<Value> {
     const PATHS_MAX: usize = 100;
-    let Restrictions { hidden_ancestors, memory, reply_bytes } = restrictions;
+    let Restrictions { hidden_ancestors, memory, reply_bytes, may_open } = restrictions;
     // Each node takes two replies. The caller has room for those of one.
     let (ahead, replies) = memory.reserve_up_to(plan::WINDOW, 2 * reply_bytes);
     let plan = wait_for(Plan::make(client.clone(), subtree, args, 1 + ahead, &Silent));
@@ -100,6 +105,12 @@ pub(crate) fn restore_once(
     let mut warnings = None;
     if !args.dry_run {
         args.check_whole(&report.shortfalls(), "nothing was changed", "partial=true")?;
+    }
+    if let Some(opening) = plan.openings().first()
+        && !args.dry_run
+        && !may_open
+    {
+        refuse!("nothing was changed: {opening}. To accept that, pass confirm=true");
     }
     if !args.dry_run && !plan.is_empty() {
         let failed = wait_for(apply::apply(client, &plan, 1, &Silent)).map_err(Failure::from)?;

@@ -36,6 +36,14 @@ impl Plan {
             );
             return Some(Plan { text, needs_consent: true });
         }
+        // The root is what `/$NAME` becomes with an empty variable.
+        if let Change::GrantRole { name, path: Some(path), .. }
+        | Change::RevokeRole { name, path: Some(path), .. } = change
+            && path == "/"
+        {
+            let text = format!("changing the grant of role {name} on /, which covers EVERY NODE");
+            return Some(Plan { text, needs_consent: true });
+        }
         let notice = |text| Some(Plan { text, needs_consent: false });
         if is_enabled && let Some(paths) = only_protected_by(new, old) {
             return notice(format!("protecting {paths} from clients without a role there"));
@@ -49,7 +57,8 @@ impl Plan {
             Change::AddUser { name, .. } | Change::GrantUser { name, .. }
                 if new.users[name].aliases.iter().any(is_every_address) =>
             {
-                notice(format!("EVERY CLIENT is user {name} by its address, and has its roles"))
+                let text = format!("EVERY CLIENT is user {name} by its address, and has its roles");
+                Some(Plan { text, needs_consent: true })
             }
             _ => None,
         }

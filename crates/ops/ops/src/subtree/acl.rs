@@ -42,3 +42,56 @@ pub fn parse_acl(words: &[String]) -> Option<AclList> {
     let entries: Option<Vec<Acl>> = words.iter().map(entry).collect();
     entries.map(AclList::from)
 }
+
+/// Whether the ACL lets every client read the node.
+pub fn is_world_readable(acl: &AclList) -> bool {
+    acl.entries().iter().any(|entry| entry.id.is_anyone() && entry.perms & perms::READ != 0)
+}
+
+/// Whether the ACL that a server shows is `wanted`.
+pub fn is_same_acl(shown: &AclList, wanted: &AclList) -> bool {
+    let is_same = |(shown, wanted): (&Acl, &Acl)| {
+        shown.perms == wanted.perms && is_same_id(&shown.id, &wanted.id)
+    };
+    let shown = shown.entries();
+    let wanted = wanted.entries();
+    shown.len() == wanted.len() && shown.iter().zip(wanted).all(is_same)
+}
+
+/// The permissions that `new` gives to somebody who lacks them under `old`.
+pub fn gained_permissions(old: &AclList, new: &AclList) -> i32 {
+    let gained = |entry: &Acl| {
+        let own =
+            old.entries().iter().filter(|it| it.id.is_anyone() || is_same_id(&it.id, &entry.id));
+        own.fold(entry.perms, |gained, had| gained & !had.perms)
+    };
+    new.entries().iter().fold(0, |all, entry| all | gained(entry))
+}
+
+/// Without the permission ADMIN, a server shows `x` in place of a digest.
+fn is_same_id(shown: &Id, wanted: &Id) -> bool {
+    let user = shown.text().strip_suffix('x').filter(|user| user.ends_with(':'));
+    let is_masked = (shown.scheme(), wanted.scheme()) == ("digest", "digest")
+        && user.is_some_and(|user| wanted.text().starts_with(user));
+    shown == wanted || is_masked
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_permission_is_gained_only_by_who_lacked_it() {
+        let acl = |text: &str| parse_acl(&Vec::from_iter(text.split(',').map(Into::into))).unwrap();
+        for (old, new, gained) in [
+            ("world:anyone:cdrwa", "digest:a:h:cdrwa", ""),
+            ("digest:a:h:r,digest:a:h:w", "digest:a:h:rw", ""),
+            ("digest:a:x:r", "digest:a:h:r", ""),
+            ("digest:a:h:cdrwa", "world:anyone:r", "r"),
+            ("digest:a:h:r", "digest:a:other:r", "r"),
+            ("world:anyone:r,sasl:a:w", "sasl:a:rw,sasl:b:rwa", "wa"),
+        ] {
+            assert_eq!(permissions(gained_permissions(&acl(old), &acl(new))), gained, "{new}");
+        }
+    }
+}

@@ -3,11 +3,13 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use client::{Client, CreateMode, Error, ErrorCode, NewNode, Pending};
+use client::{Acl, AclList, Client, CreateMode, Error, ErrorCode, NewNode, Pending, perms};
 use serde_json::{Value, json};
 
+use super::acl::{gained_permissions, is_same_acl};
 use super::record::{Kind, Record};
 use super::sequence::Counters;
+use crate::counted;
 
 /// Limits on what an import has in flight. One node may exceed the byte limit.
 const NODES_MAX: usize = 256;
@@ -21,33 +23,75 @@ pub struct Imported {
     pub kept: u64,
     pub ephemerals: u64,
     pub warnings: Vec<String>,
+    /// How many existing nodes would get an ACL that allows more, and the first of them.
+    pub opened: usize,
+    pub first_opened: Option<String>,
 }
 
 impl Imported {
-    /// Counts what an import of these records would do. All their requests are in flight at once.
+    /// Counts what an import of these records would do. Their stats are requested at once, and
+    /// their ACLs, which may be large, `acls_in_flight` at a time.
     pub async fn predict(
         &mut self,
         client: &Client,
         root: &str,
         overwrites: bool,
+        acls_in_flight: usize,
         records: impl IntoIterator<Item = Record>,
     ) -> Result<(), Error> {
         let mut stats = Vec::new();
         for record in records {
             match record.kind {
                 Kind::Ephemeral => self.ephemerals += 1,
-                _ => stats.push(client.exists(&record.path_below(root))),
+                _ => stats.push((client.exists(&record.path_below(root)), record)),
             }
         }
-        for stat in stats {
+        let mut overwritten = Vec::new();
+        for (stat, record) in stats {
             match stat.await {
                 Ok(None) => self.created += 1,
                 Err(error) if error.code() != ErrorCode::NoAuth => return Err(error),
-                _ if overwrites => self.overwritten += 1,
+                _ if overwrites => overwritten.push(record),
                 _ => self.kept += 1,
             }
         }
+        self.overwritten += overwritten.len() as u64;
+        for records in overwritten.chunks(acls_in_flight) {
+            let acls = Vec::from_iter(records.iter().map(|it| client.acl(&it.path_below(root))));
+            for (record, acl) in records.iter().zip(acls) {
+                let old = match acl.await {
+                    Ok((old, _)) => old,
+                    // Who may not read an ACL may not replace it either.
+                    Err(error) if matches!(error.code(), ErrorCode::NoAuth | ErrorCode::NoNode) => {
+                        continue;
+                    }
+                    Err(error) => return Err(error),
+                };
+                if record.acl_list().is_some_and(|new| gained_permissions(&old, &new) != 0) {
+                    self.opened += 1;
+                    self.first_opened.get_or_insert_with(|| record.path_below(root));
+                }
+            }
+        }
         Ok(())
+    }
+
+    /// Says what the predicted import would open.
+    pub fn opening(&self) -> Option<String> {
+        let first = self.first_opened.as_ref()?;
+        Some(format!(
+            "the ACLs of the export OPEN {} to clients that lack access now, the first being {first}",
+            counted(self.opened, "node")
+        ))
+    }
+
+    /// Says what the import of a [granted](Record::is_granted) export opens at a `root` that no
+    /// grant covers.
+    pub fn leaving_grants(root: &str) -> String {
+        format!(
+            "roles protected nodes of this export, but no grant covers {root}, which OPENS them to \
+             every client that their ACLs admit"
+        )
     }
 
     /// Why the import is not whole although every node is there.
@@ -59,7 +103,7 @@ impl Imported {
     }
 
     pub fn to_json(&self) -> Value {
-        let Imported { created, overwritten, kept, ephemerals, warnings } = self;
+        let Imported { created, overwritten, kept, ephemerals, warnings, .. } = self;
         let mut answer = json!({
             "created": created, "overwritten": overwritten, "kept": kept, "ephemerals": ephemerals
         });
@@ -75,6 +119,7 @@ pub struct Import<'a> {
     client: &'a Client,
     root: &'a str,
     overwrites: bool,
+    may_open: bool,
     in_flight: VecDeque<Sent>,
     /// The size of the data in flight.
     bytes: usize,
@@ -94,6 +139,7 @@ impl<'a> Import<'a> {
             client,
             root,
             overwrites,
+            may_open: false,
             in_flight: VecDeque::new(),
             bytes: 0,
             counts: Imported::default(),
@@ -105,6 +151,12 @@ impl<'a> Import<'a> {
     #[must_use]
     pub fn advancing(self, limit: u32, on_transaction: impl FnMut() + Send + 'static) -> Self {
         Import { counters: Counters::new(limit, Box::new(on_transaction)), ..self }
+    }
+
+    /// Whether an existing node may get an ACL that allows more. Otherwise the import fails there.
+    #[must_use]
+    pub fn opening(self, may_open: bool) -> Self {
+        Import { may_open, ..self }
     }
 
     pub async fn push(&mut self, record: Record) -> Result<(), Error> {
@@ -178,7 +230,7 @@ impl<'a> Import<'a> {
             Ok(_) => self.counts.created += 1,
             Err(error) if error.code() != ErrorCode::NodeExists => return Err(error),
             Err(_) if self.overwrites => {
-                overwrite(self.client, &path, &record).await?;
+                overwrite(self.client, &path, &record, self.may_open).await?;
                 self.counts.overwritten += 1;
             }
             Err(_) => self.counts.kept += 1,
@@ -187,13 +239,35 @@ impl<'a> Import<'a> {
     }
 }
 
-async fn overwrite(client: &Client, path: &str, record: &Record) -> Result<(), Error> {
-    let set = match &record.data {
-        Some(data) => client.set(path, data, None),
-        None => client.set_null(path, None),
-    };
-    if let Some(acl) = record.acl_list() {
-        client.set_acl(path, &acl, None).await?;
+async fn overwrite(
+    client: &Client,
+    path: &str,
+    record: &Record,
+    may_open: bool,
+) -> Result<(), Error> {
+    let (old, stat) = client.acl(path).await?;
+    let new = record.acl_list().unwrap_or_else(|| old.clone());
+    if gained_permissions(&old, &new) != 0 && !may_open {
+        return Err(Error::new(ErrorCode::BadArguments).because(format!(
+            "{path} was not overwritten: the ACL of the export would OPEN it to clients that \
+                 lack access now. To do that, pass --yes"
+        )));
     }
-    set.await.map(drop)
+    let mut version = stat.aversion;
+    // Readers who lose their access must not see the new value. The final ACL cannot come
+    // first, because it may forbid this session to write.
+    if gained_permissions(&new, &old) & perms::READ != 0 {
+        let unreadable = |entry: &Acl| Acl { perms: entry.perms & !perms::READ, ..entry.clone() };
+        let entries = old.entries().iter().map(unreadable).chain(new.entries().iter().cloned());
+        let interim = AclList::from(Vec::from_iter(entries));
+        version = client.set_acl(path, &interim, Some(version)).await?.aversion;
+    }
+    match &record.data {
+        Some(data) => client.set(path, data, None).await?,
+        None => client.set_null(path, None).await?,
+    };
+    if !is_same_acl(&old, &new) {
+        client.set_acl(path, &new, Some(version)).await?;
+    }
+    Ok(())
 }

@@ -13,7 +13,10 @@ pub mod sequence;
 pub mod traversal;
 mod walk;
 
-pub use acl::{acl_json, acl_word, parse_acl, permission, permissions};
+pub use acl::{
+    acl_json, acl_word, gained_permissions, is_same_acl, is_world_readable, parse_acl, permission,
+    permissions,
+};
 pub use deletion::Deletion;
 pub use export::Export;
 pub use glob::matches_glob;

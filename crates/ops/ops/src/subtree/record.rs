@@ -20,6 +20,8 @@ pub struct Record {
     pub kind: Kind,
     /// The number that its next sequential child gets, unless that is the number of its children.
     pub sequence: Option<i32>,
+    /// Whether roles protected nodes of the export, which no ACL shows. Only its root says so.
+    pub is_granted: bool,
 }
 
 /// When the server deletes a node by itself.
@@ -71,6 +73,7 @@ impl Record {
             kind: Kind::of(node.stat.ephemeral_owner),
             sequence: Some(sequence::counter(&node.stat))
                 .filter(|counter| *counter != node.stat.num_children),
+            is_granted: false,
         }
     }
 
@@ -88,6 +91,9 @@ impl Record {
         }
         if let Some(sequence) = self.sequence {
             value["sequence"] = json!(sequence);
+        }
+        if self.is_granted {
+            value["granted"] = json!(true);
         }
         value
     }
@@ -113,6 +119,7 @@ impl Record {
             acl: acl.map(|entry| Some(entry.as_str()?.to_owned())).collect::<Option<_>>()?,
             kind,
             sequence,
+            is_granted: is("granted"),
         })
     }
 

@@ -10,6 +10,7 @@ use client::{AclList, Data, ErrorCode, PageCursor, Pending, Stat};
 use history::{Reservation, acl_bytes};
 use ops::subtree::traversal::{Level, Reader, Received, Traversal};
 use ops::subtree::{self, Kind, Record};
+use rbac::Coverage;
 
 use crate::api::error::{Error, Result};
 use crate::api::memory::{append_line, names_bytes, request_bytes};
@@ -79,6 +80,7 @@ impl Lines {
             kind: Kind::of(stat.ephemeral_owner),
             sequence: Some(subtree::sequence::counter(stat))
                 .filter(|next| *next != stat.num_children),
+            is_granted: path == self.root && self.caller.access.coverage(path) != Coverage::None,
         }
     }
 }

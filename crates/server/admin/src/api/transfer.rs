@@ -12,6 +12,7 @@ use config::text::LineReader;
 use futures_util::{StreamExt, stream};
 use history::Reservation;
 use ops::subtree::{Import, Imported, Record};
+use rbac::Coverage;
 use recipes::Parents;
 use serde::Deserialize;
 use tokio::task::yield_now;
@@ -42,6 +43,9 @@ pub(crate) struct ImportQuery {
     overwrite: bool,
     #[serde(default)]
     dry_run: bool,
+    /// Go on although the import opens protected nodes.
+    #[serde(default)]
+    confirm: bool,
 }
 
 /// A body that can be imported.
@@ -49,6 +53,7 @@ struct Checked {
     nodes: usize,
     /// Of the first record.
     root_acl: AclList,
+    is_granted: bool,
     /// For the import.
     _memory: Reservation,
 }
@@ -105,19 +110,31 @@ pub(crate) async fn import(
         };
         let (caller, query, body, checked) = on_thread(check).await?;
         // Parsing them again takes less memory than keeping them.
-        let records = LineReader::new(&*body).filter_map(|line| Record::parse(&line.ok()?));
-        let imported = if query.dry_run {
-            predict(&caller, &query, records).await?
-        } else {
-            write(&caller, &query, &checked.root_acl, records).await?
-        };
+        let records = || LineReader::new(&*body).filter_map(|line| Record::parse(&line.ok()?));
+        let mut imported = Imported::default();
+        if query.dry_run || query.overwrite && !query.confirm {
+            imported = predict(&caller, &query, records()).await?;
+        }
+        let mut openings = Vec::from_iter(imported.opening());
+        if checked.is_granted && caller.access.coverage(&query.path) != Coverage::Whole {
+            openings.push(Imported::leaving_grants(&query.path));
+        }
+        if !query.dry_run {
+            if !openings.is_empty() && !query.confirm {
+                let openings = openings.join("; ");
+                let text =
+                    format!("{openings}. Nothing was changed; to proceed, pass confirm=true");
+                return Err(Error::new(StatusCode::CONFLICT, text));
+            }
+            imported = write(&caller, &query, &checked.root_acl, records()).await?;
+        }
         if let Some(text) = imported.shortfall() {
             let Imported { created, overwritten, warnings, .. } = imported;
             let error = Error::new(StatusCode::CONFLICT, text).with("warnings", warnings);
             return Err(error.with("created", created).with("overwritten", overwritten));
         }
         let mut answer = imported.to_json();
-        answer["warnings"] = imported.warnings.into();
+        answer["warnings"] = openings.into();
         answer["nodes"] = checked.nodes.into();
         answer["dry_run"] = query.dry_run.into();
         Ok(json_response(&answer))
@@ -132,6 +149,7 @@ fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
     let mut import = ImportMemory::default();
     let mut parsed_max = 0;
     let mut root_acl = None;
+    let mut is_granted = false;
     for (number, line) in (1..).zip(LineReader::new(body)) {
         let invalid = |why: &str| Error::bad_request(format!("line {number}: {why}"));
         let line = line.map_err(|error| invalid(&error.to_string()))?;
@@ -151,13 +169,14 @@ fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
         };
         caller.check_size(&path, record.data.as_deref(), &record.acl)?;
         root_acl.get_or_insert(acl);
+        is_granted |= record.is_granted;
         import.add(path, &record);
     }
     let Some(root_acl) = root_acl else {
         return Err(Error::bad_request("the body has no records; send the file of an export"));
     };
     memory.grow(import.bytes() + parents_bytes(root))?;
-    Ok(Checked { nodes: import.records, root_acl, _memory: memory })
+    Ok(Checked { nodes: import.records, root_acl, is_granted, _memory: memory })
 }
 
 /// The most that a line takes once it is decoded.
@@ -208,7 +227,8 @@ async fn predict(
         let batch: Vec<_> =
             records.by_ref().take(WINDOW).map(|record| Record { data: None, ..record }).collect();
         yield_now().await;
-        counts.predict(&caller.client, &query.path, query.overwrite, batch).await?;
+        // The caller has room for one large reply.
+        counts.predict(&caller.client, &query.path, query.overwrite, 1, batch).await?;
     }
     Ok(counts)
 }
@@ -220,7 +240,8 @@ async fn write(
     records: impl Iterator<Item = Record>,
 ) -> Result<Imported> {
     let parents = Parents::create(&caller.client, &query.path, root_acl).await?;
-    let mut import = Import::new(&caller.client, &query.path, query.overwrite);
+    let mut import =
+        Import::new(&caller.client, &query.path, query.overwrite).opening(query.confirm);
     let mut pushed = Ok(());
     for (number, record) in (1..).zip(records) {
         pushed = import.push(record).await;

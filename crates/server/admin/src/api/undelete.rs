@@ -23,6 +23,8 @@ pub(crate) struct Parameters {
     dry_run: bool,
     #[serde(default)]
     overwrite: bool,
+    #[serde(default)]
+    confirm: bool,
 }
 
 pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) -> Result {
@@ -41,6 +43,7 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
             partial: query.partial,
             dry_run: query.dry_run,
             overwrite: query.overwrite,
+            confirm: query.confirm,
             may_read: &|path, acl| caller.access.may_read(path, acl),
             memory: &caller.memory,
             reply_bytes: caller.access.request_max_bytes(),

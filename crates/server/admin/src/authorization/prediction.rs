@@ -1,6 +1,11 @@
 //! Predicts what the client port will decide, so that a change of many nodes can be refused before
 //! it begins. It grants nothing.
 
+use std::sync::Arc;
+
+use history::History;
+use proto::{EphemeralType, Zxid};
+use rbac::Coverage;
 use tree::NodeId;
 
 use super::access::Access;
@@ -32,6 +37,22 @@ impl Access {
         let stays_within = moved_from.is_some_and(|from| tree.quota_prefix(from) == Some(top));
         (!stays_within && !peer::fits_quota(&tree, to, nodes as i64, bytes as i64))
             .then(|| top.to_owned())
+    }
+
+    /// Whether a node is a container or has a TTL, which no client is shown.
+    pub fn ephemeral_type(&self, path: &str) -> Option<EphemeralType> {
+        let tree = self.server().tree();
+        Some(tree.node(tree.find(path)?).ephemeral_type())
+    }
+
+    /// The server's transactions and the last that it has applied, for a change to find out what it
+    /// has raced with. Nothing of them may be shown to the caller.
+    pub fn transactions(&self) -> (Arc<History>, Zxid) {
+        (self.server().history().clone(), self.server().tree().last_processed())
+    }
+
+    pub fn coverage(&self, top: &str) -> Coverage {
+        self.server().rules().access.table().coverage(top)
     }
 
     /// Whether grants protect `from`, and `to` lies outside the path that they protect.

@@ -142,6 +142,66 @@ async fn a_move_loses_no_concurrent_write() {
 }
 
 #[tokio::test]
+async fn a_move_loses_no_concurrent_acl() {
+    let fixture = Fixture::writable();
+    let (http, client) = (&fixture.http, fixture.client().await);
+    let tighter = acl(&["world:anyone:cdra"]);
+    for round in 0..120 {
+        let (from, to) = (format!("/from{round}"), format!("/to{round}"));
+        create_all(&client, [from.clone(), format!("{from}/z")]).await;
+        let set = async {
+            // Each round meets the move at another point.
+            for _ in 0..round / 3 {
+                client.exists("/").await.unwrap();
+            }
+            client.set_acl(&format!("{from}/z"), &tighter, None).await.is_ok()
+        };
+        let line = format!("POST /api/move?path={from}&to={to}");
+        let (response, is_set) = tokio::join!(http.send(&line, ""), set);
+        let top = if response.status().is_success() { &to } else { &from };
+        assert_eq!(client.acl(&format!("{top}/z")).await.unwrap().0 == tighter, is_set, "{top}");
+    }
+}
+
+#[tokio::test]
+async fn a_move_keeps_containers_and_ttls() {
+    let fixture =
+        Fixture::start(&[("oxkeeper.console", "read-write"), ("extendedTypesEnabled", "true")]);
+    let (http, client) = (&fixture.http, fixture.client().await);
+    let ttl = NewNode::from(CreateMode::Persistent).ttl(std::time::Duration::from_secs(3600));
+    client.create("/a", CreateMode::Container).await.unwrap();
+    client.create("/a/ttl", ttl).await.unwrap();
+    http.ok("POST /api/move?path=/a&to=/b", "").await;
+    // Only the server's own files tell these kinds.
+    let mut server = fixture.server;
+    server.terminate(testkit::client::TIMEOUT).unwrap();
+    let files = server.folder().join("data/version-2");
+    let log = std::process::Command::new(testkit::java::ox_binary().unwrap())
+        .arg("txnlog")
+        .arg(files.join("log.1"))
+        .output()
+        .unwrap();
+    let log = String::from_utf8_lossy(&log.stdout);
+    let moved = log.lines().find(|line| line.contains("/b/ttl")).unwrap_or_default();
+    assert!(moved.contains("createContainer:") && moved.contains("createTTL:"), "{log}");
+}
+
+#[tokio::test]
+async fn an_import_opens_a_protected_node_only_after_a_confirmation() {
+    let fixture = Fixture::writable();
+    let (http, client) = (fixture.http.signed_in(ALICE), fixture.client().await);
+    client.create("/a", private("secret")).await.unwrap();
+    let record = json!({ "path": "", "data": "new", "acl": ["world:anyone:cdrwa"] });
+    let import = "POST /api/import?path=/a&overwrite=true";
+    let plan = http.ok(&format!("{import}&dry_run=true"), &record).await;
+    assert!(str_of(&plan["warnings"][0]).contains("OPEN 1 node"), "{plan}");
+    http.refuses(import, &record, "409 conflict").await;
+    assert_eq!(data(&client, "/a").await.unwrap(), b"secret");
+    http.ok(&format!("{import}&confirm=true"), &record).await;
+    assert_eq!(fixture.http.get("/api/node?path=/a").await["data"], "new");
+}
+
+#[tokio::test]
 async fn a_copy_out_of_a_protected_path_warns() {
     let fixture = Fixture::writable();
     let http = fixture.http.signed_in(ALICE);

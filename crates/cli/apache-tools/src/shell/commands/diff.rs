@@ -31,7 +31,7 @@ pub(super) async fn diff(cx: &Context<'_>, args: &Arguments) -> Outcome {
     }
     let path = if path.is_empty() { root } else { path };
     let mut options = Options::new();
-    if let Some(tls) = cx.tls.cloned() {
+    if let Some(tls) = cx.port.tls.clone() {
         options = options.tls(tls);
     }
     if let Some(login) = cx.login.cloned() {

@@ -14,21 +14,20 @@ mod writes;
 
 use std::io;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use client::{Client, ErrorCode, Identity, Watching};
-use tls::rustls::ClientConfig;
+use command_line::ClientPort;
 
 use crate::commons_cli::Arguments;
-use crate::shell::catalog;
 use crate::shell::console::Console;
 use crate::shell::failure::{Failure, Outcome};
+use crate::shell::{Invocation, catalog};
 
 /// What a command works with.
 pub(crate) struct Context<'a> {
     pub client: &'a Client,
-    /// The TLS configuration for additional connections.
-    pub tls: Option<&'a Arc<ClientConfig>>,
+    /// The address and the settings for additional connections.
+    pub port: &'a ClientPort,
     /// The SASL identity for additional connections.
     pub login: Option<&'a Identity>,
     /// Reads whose watches are the shell's.
@@ -40,6 +39,7 @@ pub(crate) struct Context<'a> {
     pub version: &'a str,
     /// Whether errors that the Java shell only prints are failures.
     pub fails_fast: bool,
+    pub invocation: Invocation,
 }
 
 impl Context<'_> {

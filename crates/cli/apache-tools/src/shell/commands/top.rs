@@ -36,7 +36,7 @@ pub(super) async fn top(cx: &Context<'_>, args: &Arguments) -> Outcome {
             tokio::time::sleep(interval).await;
         }
         let asked: Vec<_> =
-            rows.iter().map(|row| query(row.server.clone(), cx.tls.cloned())).collect();
+            rows.iter().map(|row| query(row.server.clone(), cx.port.tls.clone())).collect();
         let mut answers = Vec::new();
         for answer in asked {
             answers.push(answer.await.ok().flatten());

@@ -5,13 +5,14 @@ use std::time::Duration;
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, Engine};
 use client::clickhouse::{Change, Feature, REMOVED_NODES_MAX};
 use client::{AclList, CreateMode, ErrorCode, NewNode, Op};
+use command_line::prompt::confirm;
 use ops::subtree::{self, Deletion};
 use serde_json::json;
 
 use super::{Context, acl, number, version, write_failure};
 use crate::commons_cli::Arguments;
 use crate::shell::failure::{Failure, Outcome, exception_text};
-use crate::shell::format;
+use crate::shell::{Invocation, format};
 
 const BATCH: i32 = 1000;
 const TTL_MAX_MS: i64 = 0xff_ffff_ffff;
@@ -149,6 +150,10 @@ pub(super) async fn delete(cx: &Context<'_>, args: &Arguments) -> Outcome {
 pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let batch =
         number::<i32>(args, "b").map_err(|_| Failure::new("-b argument must be an int value"))?;
+    // Scripts for Apache's shell cannot know the option.
+    if args.words[1] == "/" && cx.invocation == Invocation::Oxkeeper && !args.has("yes") {
+        confirm(&format!("This deletes every node on {}", cx.port.servers)).await?;
+    }
     if batch.is_none() && delete_atomically(cx, &args.words[1]).await? {
         cx.console.json(|| json!({ "deleted": args.words[1], "complete": true }));
         return Ok(());

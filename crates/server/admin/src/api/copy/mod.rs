@@ -1,5 +1,6 @@
 //! `POST /api/copy` and `POST /api/move`
 
+mod late_acls;
 mod plan;
 mod transaction;
 mod writer;
@@ -11,6 +12,7 @@ use recipes::Parents;
 use serde::Deserialize;
 use serde_json::json;
 
+use self::late_acls::LateAcls;
 use self::plan::{Action, Plan};
 use self::writer::Writer;
 use crate::api::error::Result;
@@ -43,8 +45,12 @@ async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
     let _memory = caller.memory.reserve(parents_bytes(&to))?;
     if !dry_run {
         let parents = Parents::create(&caller.client, &to, &plan.top().acl).await?;
+        let late_acls = (action == Action::Move).then(|| LateAcls::watch(&caller));
         let written = writer.write().await;
         written.and(parents.finish().await).map_err(|error| writer.failure(error))?;
+        if let Some(late_acls) = late_acls {
+            late_acls.take_along(&caller, &plan).await?;
+        }
     }
     Ok(json_response(&json!({
         "nodes": plan.nodes.len(),

@@ -8,6 +8,7 @@ use history::{Reservation, acl_bytes};
 use ops::subtree::path::{is_within, join, parent};
 use ops::subtree::sequence::{self, DEFAULT_LIMIT, PLACEHOLDER};
 use ops::subtree::{Kind, Record};
+use proto::EphemeralType;
 
 use crate::api::error::{Error, Result};
 use crate::api::export::Export;
@@ -37,6 +38,7 @@ pub(super) struct Node {
     pub data: Option<Vec<u8>>,
     pub acl: AclList,
     pub stat: Stat,
+    pub kind: EphemeralType,
     /// What the sequence counter of the target lacks when its children have been created.
     pub steps: usize,
 }
@@ -78,7 +80,7 @@ impl Plan {
                 continue;
             }
             caller.check_size(&record.path_below(to), record.data.as_deref(), &record.acl)?;
-            let node = Node::new(record, stat, from, to)?;
+            let node = Node::new(caller, record, stat, from, to)?;
             self.check_access(caller, &node)?;
             bytes += node.memory_bytes();
             check_limits(from, self.nodes.len() + 1, bytes)?;
@@ -171,13 +173,15 @@ impl Plan {
 }
 
 impl Node {
-    fn new(record: Record, stat: Stat, from: &str, to: &str) -> Result<Self> {
+    fn new(caller: &Caller, record: Record, stat: Stat, from: &str, to: &str) -> Result<Self> {
         let source = record.path_below(from);
         let target = record.path_below(to);
         let invalid = || client::Error::new(ErrorCode::InvalidAcl).at(&source);
         let acl = record.acl_list().ok_or_else(invalid)?;
         let steps = sequence::counter(&stat).unsigned_abs() as usize;
-        Ok(Node { source, target, data: record.data, acl, stat, steps })
+        // A move notices later that a node has gone.
+        let kind = caller.access.ephemeral_type(&source).unwrap_or(EphemeralType::Void);
+        Ok(Node { source, target, data: record.data, acl, stat, kind, steps })
     }
 
     pub fn source_parent(&self) -> &str {

@@ -1,8 +1,11 @@
 //! The parts of the transactions of a copy or move, and their sizes.
 
+use std::time::Duration;
+
 use client::{Acl, CreateMode, NewNode, Op};
 use ops::subtree::path::join;
 use ops::subtree::sequence;
+use proto::EphemeralType;
 
 use super::plan::Node;
 
@@ -55,8 +58,14 @@ impl<'a> Part<'a> {
 
     pub fn ops(&self) -> Vec<Op<'_>> {
         match self {
-            Part::Create(Node { target, data, acl, .. }) => {
-                let mut node = NewNode::from(CreateMode::Persistent).acl(acl.clone());
+            Part::Create(Node { target, data, acl, kind, .. }) => {
+                let node = match *kind {
+                    EphemeralType::Container => NewNode::from(CreateMode::Container),
+                    EphemeralType::Ttl(ttl_ms) => NewNode::from(CreateMode::Persistent)
+                        .ttl(Duration::from_millis(ttl_ms.unsigned_abs())),
+                    EphemeralType::Void | EphemeralType::Session => CreateMode::Persistent.into(),
+                };
+                let mut node = node.acl(acl.clone());
                 if let Some(data) = data.as_deref() {
                     node = node.data(data);
                 }
