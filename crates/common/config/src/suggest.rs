@@ -14,12 +14,11 @@ pub fn property(mistyped: &str) -> Option<&'static str> {
 
 /// Whether `text` is `name`, apart from case and at most two edits.
 pub fn is_slip(text: &str, name: &str) -> bool {
-    let text: Vec<char> = text.to_lowercase().chars().take(LENGTH_MAX).collect();
-    distance(&text, &name.to_lowercase()) <= 2
+    distance(&lower_case_start(text), &name.to_lowercase()) <= 2
 }
 
 fn closest(mistyped: &str, names: impl Iterator<Item = &'static str>) -> Option<&'static str> {
-    let wanted: Vec<char> = mistyped.to_lowercase().chars().take(LENGTH_MAX).collect();
+    let wanted = lower_case_start(mistyped);
     // With more than a third of the letters wrong, it is not a typo.
     let allowed = (wanted.len() / 3).clamp(1, 6);
     let counts = letter_counts(&wanted);
@@ -34,6 +33,10 @@ fn closest(mistyped: &str, names: impl Iterator<Item = &'static str>) -> Option<
 
 /// Longer than any known name; bounds the work for a hostile file.
 const LENGTH_MAX: usize = 100;
+
+fn lower_case_start(text: &str) -> Vec<char> {
+    text.chars().flat_map(char::to_lowercase).take(LENGTH_MAX).collect()
+}
 
 /// How often each letter occurs. Letters that share a slot only let more names through.
 type LetterCounts = [u8; 256];

@@ -27,7 +27,7 @@ pub enum Error {
     #[error("no trust store is configured to verify servers: set {0}")]
     NoClientTrustStore(String),
     /// A setting has an invalid or unsupported value.
-    #[error("{key}={value}: {reason}")]
+    #[error("{key}={}: {reason}", bounded::shorten(value))]
     Setting {
         /// Its full name.
         key: String,
@@ -55,6 +55,14 @@ pub enum Problem {
         /// The file.
         file: String,
         /// The I/O error.
+        source: io::Error,
+    },
+    /// The store or its password file is above its size limit.
+    #[error("{file} cannot be read: {source}")]
+    TooLarge {
+        /// The file.
+        file: String,
+        /// Names the limit.
         source: io::Error,
     },
     /// It is not PEM, and neither `.type` nor the file name gives the format.

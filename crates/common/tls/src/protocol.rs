@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use bounded::shorten;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::version::{TLS12, TLS13};
 use rustls::{CipherSuite, SupportedCipherSuite, SupportedProtocolVersion};
@@ -25,8 +26,8 @@ impl Versions {
                 "TLSV1.2" => versions.push(&TLS12),
                 "TLS" => versions.extend(Self::all().0),
                 _ => warn!(
-                    "Ignoring the unsupported protocol {name}; only TLSv1.2 and TLSv1.3 are \
-                     supported"
+                    "Ignoring the unsupported protocol {}; only TLSv1.2 and TLSv1.3 are supported",
+                    shorten(name)
                 ),
             }
         }
@@ -51,7 +52,7 @@ impl Suites {
         for name in names(list) {
             match known.iter().find(|suite| java_name(suite.suite()).eq_ignore_ascii_case(name)) {
                 Some(suite) => suites.push(*suite),
-                None => warn!("Ignoring the unsupported cipher suite {name}"),
+                None => warn!("Ignoring the unsupported cipher suite {}", shorten(name)),
             }
         }
         if suites.is_empty() {

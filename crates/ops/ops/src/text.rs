@@ -3,7 +3,9 @@
 /// The name that `word` is most likely a typo of: one edit away, or two for long words.
 pub fn closest_name<'a>(word: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let edits_max = if word.len() < 6 { 1 } else { 2 };
-    let distances = names.into_iter().map(|name| (strsim::osa_distance(word, name), name));
+    // The distance is slow to compute for a long word.
+    let names = names.into_iter().filter(|name| word.chars().count() <= name.len() + edits_max);
+    let distances = names.map(|name| (strsim::osa_distance(word, name), name));
     distances.filter(|(edits, _)| *edits <= edits_max).min().map(|(_, name)| name)
 }
 

@@ -15,6 +15,11 @@ const COMMON_NAMES: [&str; 3] = ["oxkeeper.console", "oxkeeper.tls.dir", "oxkeep
 
 /// The setting that a key of the file stands for.
 pub fn of_key(key: &str, value: &str) -> Option<&'static KeySpec> {
+    /// Far longer than any name; bounds the work for a file that is no configuration.
+    const KEY_MAX_BYTES: usize = 1000;
+    if key.len() > KEY_MAX_BYTES {
+        return None;
+    }
     let key = key.trim_start_matches("-D");
     let key = after_prefix(key, "zookeeper").unwrap_or(key);
     let is_likely = |name: &&str| Kind::of(name).is_some() || suggest::is_slip(key, name);

@@ -7,6 +7,7 @@ mod pkcs12;
 
 use std::fmt;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use bounded::Limit;
@@ -303,6 +304,9 @@ pub(crate) fn is_pipe(_: &Path) -> bool {
 }
 
 fn read_file(path: &Path, limit: Limit) -> Result<Vec<u8>, Problem> {
-    bounded::read(path, limit)
-        .map_err(|source| Problem::Unreadable { file: path.display().to_string(), source })
+    let file = path.display().to_string();
+    bounded::read(path, limit).map_err(|source| match source.kind() {
+        ErrorKind::FileTooLarge => Problem::TooLarge { file, source },
+        _ => Problem::Unreadable { file, source },
+    })
 }

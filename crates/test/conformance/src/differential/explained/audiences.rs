@@ -110,9 +110,8 @@ const APPLICATIONS: &[Entry] = &[
 const SERVERS: &[Entry] = &[
     (
         "Java classes cannot be loaded",
-        "A custom metrics provider, audit logger, TLS context supplier or TLS authentication \
-         provider prevents startup. Any other custom `authProvider` is reported in the log, and \
-         its scheme is unavailable. Apache's `ClientSSLTest.testSecureStandaloneServerAuthFail` \
+        "A custom metrics provider, audit logger, TLS context supplier, `authProvider` or JAAS \
+         module prevents startup. Apache's `ClientSSLTest.testSecureStandaloneServerAuthFail` \
          and the metrics provider tests of `QuorumPeerMainTest` are excluded for this.",
     ),
     (
@@ -165,7 +164,7 @@ const SERVERS: &[Entry] = &[
     (
         "Digests do not depend on the locale",
         "Oxkeeper computes them from UTF-8, and Java before 18 from its locale's encoding. This \
-         affects [paths and passwords outside ASCII](migrate.md#names-outside-ascii).",
+         affects [paths outside ASCII](migrate.md#names-outside-ascii).",
     ),
 ];
 
