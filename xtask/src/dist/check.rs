@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use super::layout::{CONF, SAMPLES};
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use testkit::process::free_port;
 
+use super::layout::{CONF, SAMPLES};
 use crate::install::create_and_read_a_node;
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);

@@ -11,6 +11,7 @@
 
 use std::path::Path;
 
+use bounded::Limit;
 use proto::Zxid;
 
 use crate::history_files::{both_dirs, files, is_history, remove_files};
@@ -142,7 +143,9 @@ fn next(vfs: &dyn Vfs, dir: &Path) -> Result<Option<Change>> {
 /// Whether there are logs or snapshots that the change did not know.
 fn is_outdated(vfs: &dyn Vfs, dirs: &DataDirs, path: &Path) -> Result<bool> {
     let file = vfs.open(path, OpenMode::Read).map_err(Error::io("open", path))?;
-    let mut names = vec![0; file.len().map_err(Error::io("read", path))? as usize];
+    let len = file.len().map_err(Error::io("read", path))?;
+    Limit::Manifest.check(len).map_err(Error::io("read", path))?;
+    let mut names = vec![0; len as usize];
     read_full(&*file, &mut names, 0).map_err(Error::io("read", path))?;
     let known = String::from_utf8_lossy(&names);
     let known: Vec<_> = known.lines().collect();

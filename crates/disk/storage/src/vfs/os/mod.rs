@@ -10,6 +10,8 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
+use bounded::Limit;
+
 use self::write_behind::WriteBehind;
 use super::blocks::is_whole;
 use super::{Entry, FileId, Lock, OpenMode, Vfs, VfsFile};
@@ -117,7 +119,7 @@ fn describe_lock(path: &Path, guard: Option<impl Debug + Send + Sync + 'static>)
     match guard {
         Some(guard) => Lock::Held(Box::new(guard)),
         // The holder's file may be unreadable for this user.
-        None => Lock::Taken(fs::read_to_string(path).unwrap_or_default()),
+        None => Lock::Taken(bounded::read_to_string(path, Limit::Value).unwrap_or_default()),
     }
 }
 
