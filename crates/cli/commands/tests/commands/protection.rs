@@ -31,7 +31,6 @@ fn a_change_to_the_root_needs_consent() {
     fixture.sh("mkdir src; touch src/a; zk create /app old; zk export / all.jsonl");
     let data = fixture.server.folder().join("data");
     let moment = fixture.sh(r#""$OX" stat /app | sed -n 's/^czxid: //p'"#);
-    fixture.run("set /app new");
     for line in [
         "id next /".to_owned(),
         "set / x".to_owned(),
@@ -42,6 +41,7 @@ fn a_change_to_the_root_needs_consent() {
         "user add anybody --address 0.0.0.0/0".to_owned(),
         format!("restore --from {} --at {} --path / --overwrite", data.display(), moment.trim()),
     ] {
+        fixture.run("set /app new");
         let zxids = || fixture.sh(r#""$OX" stat / | grep zxid; "$OX" stat /app | grep zxid"#);
         let before = zxids();
         fixture.fails(&line, 1, "--yes");
