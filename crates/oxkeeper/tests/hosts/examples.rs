@@ -12,7 +12,7 @@ const OFFLINE: [&str; 6] =
 
 /// Sample values, and those of this test. S3 has tests of its own.
 const SAMPLES: &[(&str, &str)] = &[
-    (" 0x1a:2", " $(created /app)"),
+    (" 0x1a:2@1772357467455", " $(created /app)"),
     (" 0x100000a2f", " $(created /app)"),
     (" 0x1000a3f20001", " $(session)"),
     (" /backup/zk", " $PWD/backup/zk"),
