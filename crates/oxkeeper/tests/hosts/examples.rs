@@ -77,7 +77,7 @@ const BEFORE: &[(&str, &str)] = &[
     ("undelete", "oxkeeper rm -r /app"),
     ("undelete /app", "ANSWER=y"),
     ("--overwrite /app", "ANSWER=y"),
-    ("restore --from /backup/zk --data-dir", "mv lib/zookeeper lib/running"),
+    ("restore --from /backup/zk --data-dir", "mv lib/zookeeper lib/running; ANSWER=y"),
     ("restore --from s3", "rm -r lib/zookeeper"),
 ("restore --from /var/lib", "rm -rf lib/zookeeper; mv lib/running lib/zookeeper"),
     ("2281", "export CLIENT_JVMFLAGS=-Dzookeeper.ssl.trustStore.location=ca.pem"),
