@@ -81,14 +81,16 @@ fn every_reader_takes_a_record_above_its_own_limit() {
 
 #[test]
 fn a_member_catches_up_with_a_node_above_its_own_limit() {
-    let options = EnsembleOptions::voters([Ox; 3])
-        .config_of(1, "jute.maxbuffer", 8_000_000)
-        .config_of(2, "jute.maxbuffer", 8_000_000);
+    let flags = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&flags, RAISED).unwrap();
+    let options =
+        EnsembleOptions::voters([Ox; 3]).env("JVMFLAGS", format!("@{}", flags.path().display()));
     let mut ensemble = options.start().unwrap();
     ensemble.wait_until_all_serve().unwrap();
     ensemble.stop(3).unwrap();
     ensemble.wait_until_all_serve().unwrap();
     ensemble.client(1).unwrap().create("/large", &vec![b'x'; LARGE_BYTES], 0).unwrap();
+    fs::write(&flags, "").unwrap();
     for is_wiped in [false, true] {
         if is_wiped {
             ensemble.stop(3).unwrap();
@@ -137,11 +139,13 @@ fn a_dry_run_of_a_recovery_repairs_no_file() {
     let mut ensemble = options.start().unwrap();
     ensemble.wait_until_all_serve().unwrap();
     ensemble.client(1).unwrap().create("/a", b"", 0).unwrap();
+    let copy = tempfile::NamedTempFile::new().unwrap();
+    let config = copy.path();
+    fs::copy(ensemble.config_path(1).unwrap(), config).unwrap();
     ensemble.ids().into_iter().for_each(|id| ensemble.kill(id));
     let dir = ensemble.data_dir(1);
     fs::write(dir.join("version-2/staged-snapshot.5"), "left by the kill").unwrap();
     let before = contents(dir);
-    let config = ensemble.config_path(1).unwrap();
     let (code, out, errors) = run(&["member", "recover", config.to_str().unwrap(), "--dry-run"]);
     assert!(code == 0 && out.contains("Nothing was changed"), "{out}{errors}");
     assert!(contents(dir) == before);

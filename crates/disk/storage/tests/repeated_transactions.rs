@@ -621,3 +621,18 @@ fn damage_that_the_next_log_does_not_explain_is_refused() {
     assert!(is_refused(|log| log.truncate(offset_of(4) + 30), &[EPOCH_2 + 1]));
     assert!(is_refused(|log| wrong_checksum(&mut log[offset_of(4)..]), &[5, 6]));
 }
+
+#[test]
+fn the_next_log_explains_a_torn_record_of_any_length_but_no_wrong_length() {
+    fn with_length(log: &mut [u8], length: i32) {
+        log[offset_of(4) + 8..][..4].copy_from_slice(&length.to_be_bytes());
+    }
+    let torn = |log: &mut Vec<u8>| {
+        half_a_record(log);
+        with_length(log, 5 << 20);
+    };
+    assert_eq!(load(&crashed_disk(0, torn, &[5, 6])).unwrap().0.last_zxid, Zxid(6));
+    // Going on with the next log would lose 7.
+    assert!(load(&crashed_disk(0, |log| with_length(log, 5 << 20), &[5, 6])).is_err());
+    assert!(load(&crashed_disk(0, |log| with_length(log, 40), &[5, 6])).is_err());
+}

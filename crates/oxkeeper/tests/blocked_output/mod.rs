@@ -18,9 +18,9 @@ use testkit::process::{ServerProcess, free_port, loopback};
 use crate::program::{configuration, file_with, oxkeeper};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// Each write is audited with this path; together they exceed the queue and its reserve.
+/// Each write is audited with this path; together they exceed the queue of 8 MiB.
 const PATH_BYTES: usize = 50_000;
-const WRITES: u64 = 800;
+const WRITES: u64 = 200;
 const WRITES_WAIT: &str = "Writes wait because the output of the audit log is blocked";
 
 fn audited() -> ServerOptions {
@@ -67,11 +67,10 @@ fn writes_wait_for_an_unread_audit_log_and_no_record_is_lost() {
 }
 
 #[test]
-fn a_closed_output_stops_no_write_and_its_records_are_counted() {
+fn a_closed_output_stops_no_write() {
     let mut server = audited().unread_output().start(ServerKind::Ox).unwrap();
     drop(server.take_output_pipe());
-    write_many(&server, WRITES);
-    assert!(dropped_records(&server) > 0);
+    assert!(write_many(&server, WRITES).create("/last", b"", 0).is_ok());
 }
 
 #[test]

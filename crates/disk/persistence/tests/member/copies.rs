@@ -114,3 +114,14 @@ fn another_owner_does_not_hide_a_deleted_log() {
     let vfs = touched_and_without_newest_log();
     assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
 }
+
+#[test]
+fn a_length_that_reaches_into_the_padding_is_damage_in_a_copy_too() {
+    let vfs = with_zeros(200, &[STATE, SNAPSHOT, LOG]);
+    let mut log = vfs.read(LOG).unwrap();
+    log.resize(8 << 20, 0);
+    // The second byte of the first record's length.
+    log[16 + 9] = 0x40;
+    vfs.put(LOG, &log);
+    assert!(files(&vfs).open_standalone().is_err());
+}
