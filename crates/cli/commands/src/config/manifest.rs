@@ -7,6 +7,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use bounded::Limit;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -54,7 +55,10 @@ impl Manifest {
         let key = [dir.as_os_str().as_encoded_bytes(), subtree.as_bytes()].join(&0);
         let name = digest(&key);
         let file = command_line::state_dir().map(|state| state.join("pulled").join(name));
-        let json = file.as_ref().and_then(|file| fs::read(file).ok()).unwrap_or_default();
+        let json = file
+            .as_ref()
+            .and_then(|file| bounded::read(file, Limit::Manifest).ok())
+            .unwrap_or_default();
         let mut manifest =
             Manifest { entries: BTreeMap::new(), unsaved: Updates::new(), room: 0, file };
         let records = serde_json::Deserializer::from_slice(&json).into_iter::<Updates>();

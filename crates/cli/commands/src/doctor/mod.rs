@@ -4,10 +4,11 @@ mod named;
 mod timeline;
 
 use std::fmt::Display;
-use std::io::{self, BufRead, Write};
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use bounded::Limit;
 use command_line::{Failure, Output, Settings, TargetArgs};
 use config::SystemProperties;
 use diagnosis::edit::{self, Change};
@@ -275,7 +276,6 @@ fn is_wanted(question: &str) -> bool {
     eprint!("{question} [y/N] ");
     // If the prompt cannot be shown, the answer is no.
     let _ = io::stderr().flush();
-    let mut answer = String::new();
-    let read = io::stdin().lock().read_line(&mut answer);
-    read.is_ok() && matches!(answer.trim(), "y" | "Y" | "yes")
+    let answer = bounded::read_line(io::stdin().lock(), Limit::Value).ok().flatten();
+    matches!(answer.unwrap_or_default().trim(), "y" | "Y" | "yes")
 }

@@ -104,7 +104,10 @@ impl fmt::Display for Entry<'_> {
 
 /// The `user` of a line: the newest identity first, so that the user precedes the IP address.
 pub(crate) fn user(rules: &Rules, ids: &[Id]) -> String {
-    let names = ids.iter().rev().filter(|id| !repeats_digest(id)).map(|id| rules.user_name(id));
+    let names = peer::auth::primary_ids(ids)
+        .rev()
+        .filter(|id| !repeats_digest(id))
+        .map(|id| rules.user_name(id));
     names.filter(|name| !name.trim().is_empty()).collect::<Vec<_>>().join(",")
 }
 
