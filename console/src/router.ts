@@ -18,7 +18,21 @@ function currentRoute(): Route {
 }
 
 export const route = new Store(currentRoute());
-addEventListener("hashchange", () => route.set(currentRoute()));
+let shownHash = location.hash;
+
+/** Asked before the view is left while it holds typed text. */
+export const mayLeave = new Store<(() => boolean) | undefined>(undefined);
+
+/** Shows what the address names, unless the user keeps the present view. */
+export function showAddress(): void {
+  const next = currentRoute();
+  if (next.view !== route.value.view && mayLeave.value?.() === false) {
+    history.pushState(null, "", shownHash);
+    return;
+  }
+  shownHash = location.hash;
+  route.set(next);
+}
 
 export function href(view: View, parameters: Parameters = {}): string {
   const given = Object.entries(parameters).filter((entry): entry is [string, string] => Boolean(entry[1]));

@@ -1,4 +1,4 @@
-import { authorization } from "./credentials";
+import { credentialHeaders } from "./credentials";
 
 /** A failed request. Its code is the API's, or `unreachable` if no answer came. */
 export class ApiError extends Error {
@@ -62,8 +62,7 @@ export async function send(
   url.search = Object.entries(query)
     .flatMap(([name, value]) => (value == null ? [] : `${name}=${encodeURIComponent(value)}`))
     .join("&");
-  const headers = new Headers();
-  if (authorization.value) headers.set("Authorization", authorization.value);
+  const headers = credentialHeaders();
   if (body) headers.set("Content-Type", body instanceof Blob ? "application/x-ndjson" : "application/json");
   const content = body instanceof Blob ? body : body && JSON.stringify(body);
   const response = await received(fetch(url, { method, headers, body: content, signal, cache: "no-store" }));

@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Action } from "../api/query";
 import { t } from "../i18n";
+import { mayLeave } from "../router";
 import { Failure, Notice } from "./states";
 
 interface Submit {
@@ -41,7 +42,11 @@ export function Dialog({ title, onClose, submit, unsaved, wide, children }: Prop
     if (!unsaved) return undefined;
     const ask = (event: Event) => event.preventDefault();
     addEventListener("beforeunload", ask);
-    return () => removeEventListener("beforeunload", ask);
+    mayLeave.set(() => confirm(t.discard));
+    return () => {
+      removeEventListener("beforeunload", ask);
+      mayLeave.set(undefined);
+    };
   }, [unsaved]);
 
   const onKeyDown = (event: KeyboardEvent) => {

@@ -18,6 +18,7 @@ export const en = {
   close: "Close",
   unknown: "unknown",
   noMatch: "Nothing matches",
+  discard: "Your changes are not saved. Discard them?",
   unsaved: "Your changes are not saved. Choose Cancel to discard them.",
   outcomeUnknown: "The change may or may not have been made. Check before you try again.",
   server: (id: number) => `Server ${id}`,
@@ -49,6 +50,7 @@ export const en = {
     password: "Password",
     anyPassword:
       "A wrong password gives an identity without rights. With access control, it fails for a known user.",
+    linkFailed: "This link was used, or has expired. Run oxkeeper console for a new one.",
     certificate:
       "A client certificate needs no sign-in: open the console over HTTPS and choose it in the browser.",
     unencrypted: "This connection is not encrypted. Others on the network can read the password.",
@@ -64,15 +66,16 @@ export const en = {
     ),
     not_signed_in: pair(
       "Sign-in required.",
-      "This server accepts only authenticated users, or your password is wrong or has expired.",
+      "Run oxkeeper console on the server's host and open its link, or sign in as a user whom the server knows. Your password may be wrong or have expired.",
     ),
     no_permission: pair(
       "No permission.",
       "An ACL does not allow this to your identity. Sign in as another user, or check your password.",
     ),
+    session_ended: pair("Your session has ended.", "Run oxkeeper console for a new link."),
     not_administrator: pair(
       "This needs an administrator.",
-      "Sign in as the super user or, with access control, as a user whose role gives this right.",
+      "Open a link of oxkeeper console, or sign in as the super user or as a user whose role gives this right.",
     ),
     read_only: pair(
       "The console is read-only.",

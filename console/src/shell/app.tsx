@@ -1,7 +1,8 @@
 import type { ComponentType } from "preact";
 import { useEffect, useErrorBoundary, useMemo } from "preact/hooks";
-import { authorization } from "../api/credentials";
+import { authorization, linkSession } from "../api/credentials";
 import { ApiError, get } from "../api/http";
+import { linkFailed } from "../api/link";
 import { type QueryResult, useQuery } from "../api/query";
 import type { Session } from "../api/types";
 import { Announcement } from "../components/announcement";
@@ -38,13 +39,18 @@ export function App() {
   useStore(language);
   useStore(theme);
   const current = useStore(route);
-  const credentials = useStore(authorization);
+  const credentials = `${useStore(authorization)} ${useStore(linkSession)}`;
+  const hasLinkFailed = useStore(linkFailed);
   const dialogOpen = useStore(signingIn);
   const polled = useQuery(
     [credentials],
     () => get<Session>("session", {}, AbortSignal.timeout(PATIENCE_MS)),
     POLL_MS,
   );
+  // A link's session ends with a restart of the server, and must not keep a password from working then.
+  useEffect(() => {
+    if (polled.error?.code === "session_ended") linkSession.set(null);
+  }, [polled.error]);
   // No failed poll may remove the view, which can hold typed text.
   const known = useMemo<{ session?: Session }>(() => ({}), [credentials]);
   known.session = polled.data ?? known.session;
@@ -62,6 +68,7 @@ export function App() {
       <Header view={current.view} session={session.data} />
       <main tabIndex={-1} class="stack">
         <h1 class="unseen">{title}</h1>
+        {hasLinkFailed && !session.data?.administrator && <Notice tone="warn">{t.signIn.linkFailed}</Notice>}
         {session.data && <Outage session={session.data} error={session.error} />}
         <Content key={`${current.view} ${credentials}`} current={current} session={session} />
       </main>

@@ -1,4 +1,4 @@
-import { authorization, signOut } from "../api/credentials";
+import { authorization, linkSession, signOut } from "../api/credentials";
 import { get } from "../api/http";
 import { useQuery } from "../api/query";
 import type { Ensemble, Session } from "../api/types";
@@ -55,13 +55,14 @@ export function Header({ view, session }: { view?: View; session?: Session }) {
         ))}
       </div>
       <div class="row tools">
-        {authorization.value ? (
-          <button type="button" class="quiet" onClick={signOut}>
-            {t.signIn.out}
-          </button>
-        ) : (
+        {!authorization.value && (
           <button type="button" class="quiet" onClick={() => signingIn.set(true)}>
             {t.signIn.title}
+          </button>
+        )}
+        {(authorization.value || linkSession.value) && (
+          <button type="button" class="quiet" onClick={signOut}>
+            {t.signIn.out}
           </button>
         )}
         <button type="button" class="quiet" lang={otherLanguage} onClick={() => language.set(otherLanguage)}>

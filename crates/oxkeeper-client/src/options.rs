@@ -114,6 +114,23 @@ impl Options {
         self
     }
 
+    /// Calls `prove` for each connection, with the server and the address that its name has led to.
+    /// The scheme and credentials that it returns are sent on that connection only. For the commands'
+    /// own use.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn prover<F>(
+        mut self,
+        prove: impl Fn(crate::Server, std::net::SocketAddr) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Option<(String, Vec<u8>)>> + Send + 'static,
+    {
+        let boxed = move |server, address| Box::pin(prove(server, address)) as _;
+        self.connect.prover = Some(driver::Prover(std::sync::Arc::new(boxed)));
+        self
+    }
+
     /// Connects to `host:port[,host:port...][/chroot]` and waits up to the session timeout for a
     /// session.
     ///

@@ -9,7 +9,10 @@ use command_line::TargetArgs;
 const GROUPS: [(&str, &str); 8] = [
     ("Nodes", "get set create ls rm stat watch cli"),
     ("Coordination", "lock elect register discover config id"),
-    ("Servers", "server ensemble status member migrate doctor top events limit session 4lw bench"),
+    (
+        "Servers",
+        "server ensemble status console member migrate doctor top events limit session 4lw bench",
+    ),
     ("Security", "user role access"),
     ("History and backup", "changes history undelete backup restore"),
     ("Data files", "purge txnlog snapshot snapshot-compare snapshot-summary accept-data-loss"),

@@ -1,9 +1,10 @@
 //! `oxkeeper server`: startup, the banner, and shutdown on a signal or a failure.
 
+use std::io::IsTerminal;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{io, thread};
 
 use admin::AdminServer;
@@ -14,6 +15,7 @@ use config::{
     Config, ConsoleMode, ExitCode as Code, JavaCommand, Source, SystemProperties, preflight,
 };
 use logging::Log;
+use server::control::token_id;
 use server::{Failure, Server};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
@@ -376,20 +378,35 @@ impl Banner {
         }
     }
 
-    fn console_url(&self, admin: SocketAddr) -> String {
+    /// Only a terminal gets a link that signs in: any other output may be kept as a log.
+    fn console_lines(&self, server: &Server, admin: SocketAddr) -> String {
+        let origin = self.origin(admin);
+        if io::stdout().is_terminal()
+            && let Ok(link) = server.handle().browsers().link(&[token_id()], Instant::now())
+        {
+            return format!(
+                "  Console         {origin}{}\n  Another link    oxkeeper console --admin {admin}\n",
+                link.target
+            );
+        }
+        format!(
+            "  Console         {origin}/console/\n  Sign in         oxkeeper console --admin {admin}\n"
+        )
+    }
+
+    fn origin(&self, admin: SocketAddr) -> String {
         let host = if admin.ip().is_unspecified() {
             format!("localhost:{}", admin.port())
         } else {
             admin.to_string()
         };
-        format!("{}://{host}/console/", self.scheme)
+        format!("{}://{host}", self.scheme)
     }
 
     fn print(&self, server: &Server) {
         let admin = server.admin_address().filter(|_| self.console != ConsoleMode::Off);
-        let console = admin.map(|admin| self.console_url(admin));
-        if let Some(url) = &console {
-            info!("The console is at {url} ({})", self.console.name());
+        if let Some(admin) = admin {
+            info!("The console is at {}/console/ ({})", self.origin(admin), self.console.name());
         }
         // Test containers wait for Java's line, and connect at once.
         for address in server.address().into_iter().chain(server.secure_address()) {
@@ -406,8 +423,7 @@ impl Banner {
         info!("{} clients on {address}, data in {}", self.activity, self.data_dir);
         if self.is_embedded {
             let (ip, port, data_dir) = (address.ip(), address.port(), &self.data_dir);
-            let console =
-                console.map(|url| format!("  Console         {url}\n")).unwrap_or_default();
+            let console = admin.map(|admin| self.console_lines(server, admin)).unwrap_or_default();
             logging::print(&format!(
                 "
   Listening on    {address}

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { signOut } from "../../api/credentials";
+import { forgetPassword } from "../../api/credentials";
 import { type AccessMode, LOGIN_KINDS, type LoginKind, type User, type UserItems } from "../../api/types";
 import { announce } from "../../components/announcement";
 import { Field } from "../../components/controls";
@@ -82,7 +82,7 @@ export function PasswordDialog({
   const isOwn = useSession().identities.includes(`digest:${name}`);
   // Otherwise every poll would be a failed login.
   const leave = () => {
-    signOut();
+    forgetPassword();
     announce(t.users.signedOut);
   };
   return (

@@ -1,9 +1,12 @@
 //! All that is needed to reach the client ports of an ensemble.
 
+use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use admin_types::members::Role;
+use admin_types::token::{self, Location, Token};
 use client::{ErrorCode, Options, Server, Session};
 use futures_util::future::join_all;
 use net::Ports;
@@ -11,6 +14,7 @@ use ops::Failure;
 use ops::probe::ServerState;
 use recipes::ClientSource;
 use tls::rustls::ClientConfig;
+use tokio::net::lookup_host;
 use tokio::time::timeout;
 
 use crate::addressing::parse_servers;
@@ -22,6 +26,8 @@ use crate::tls_probe::speaks_tls;
 const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long to wait for an answer that needs no session, such as that to a four-letter word.
 pub(crate) const ASK_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a server on this machine may take to show that it serves, before any other is used.
+const OWN_SERVER_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the message of a refusal waits to learn the server's release.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -35,6 +41,8 @@ pub struct ClientPort {
     pub logins: Vec<(String, String)>,
     pub session_timeout: Option<Duration>,
     pub settings: ClientSettings,
+    /// Where this process finds the token, if not where the server says.
+    pub token_dir: Option<PathBuf>,
 }
 
 /// Why a four-letter word got no answer. The text completes a sentence that begins with the server.
@@ -70,11 +78,50 @@ impl ClientPort {
         self.open_with(Options::new(), output)
     }
 
-    /// Starts connecting, also if this machine is at its limit of connections.
+    /// Starts connecting, also if this machine is at its limit of connections. It proves its token to a
+    /// server on this machine, if this account can read that.
     pub fn open_for_administration(&self, output: Output) -> Result<Connection, Failure> {
         let session =
             Session { password: admin_types::ADMINISTRATION_PASSWORD, ..Session::default() };
-        self.open_with(Options::new().resume(session), output)
+        let port = self.clone();
+        let prove = move |server: Server, address: SocketAddr| {
+            let port = port.clone();
+            async move {
+                let token = port.token_of(&server, address).await?;
+                Some((token::SCHEME.to_owned(), token.proof(address).into_bytes()))
+            }
+        };
+        self.open_with(Options::new().resume(session).prover(prove), output)
+    }
+
+    /// Of several servers, only a serving one whose token this account can read, if there is one and
+    /// no login: the others would refuse the caller.
+    pub async fn preferring_own_server(self) -> Result<Self, Failure> {
+        let servers = parse_servers(&self.servers)?;
+        if servers.len() < 2 || !self.logins.is_empty() {
+            return Ok(self);
+        }
+        let own = async |server: &Server| {
+            let mut addresses = lookup_host((server.host.as_str(), server.port)).await.ok()?;
+            self.token_of(server, addresses.find(|address| net::is_own_address(*address))?).await?;
+            let role = self.ask_state(server).await.ok()?.role;
+            (role != Role::Looking).then(|| self.at(&server.to_string()))
+        };
+        let ask = async |server| timeout(OWN_SERVER_TIMEOUT, own(server)).await.ok()?;
+        let found = join_all(servers.iter().map(ask)).await.into_iter().flatten().next();
+        Ok(found.unwrap_or(self))
+    }
+
+    /// The token of `server`, whose name has led to `address`. Another machine names no file here.
+    async fn token_of(&self, server: &Server, address: SocketAddr) -> Option<Token> {
+        if !net::is_own_address(address) {
+            return None;
+        }
+        let mut location = Location::parse(&self.ask_ports(server).await.ok()??.token?)?;
+        if let Some(dir) = &self.token_dir {
+            location.dir.clone_from(dir);
+        }
+        location.read()
     }
 
     fn open_with(&self, mut options: Options, output: Output) -> Result<Connection, Failure> {

@@ -8,6 +8,7 @@ mod backup;
 mod changes;
 mod compat;
 mod config;
+mod console;
 mod context;
 mod discover;
 pub mod doctor;
@@ -60,6 +61,8 @@ pub enum Command {
     Watch(nodes::watch::Args),
     /// Show the leader, the members, and how many more may fail
     Status(status::Args),
+    /// Print a link that signs a browser in to the web console
+    Console(console::Args),
     /// Keep the address, login and TLS options of an ensemble under a name
     Context(context::Args),
     /// Create and renew certificates for servers and clients
@@ -124,6 +127,7 @@ impl Command {
             Command::Stat(args) => run!("stat", args, FAILURE),
             Command::Watch(args) => run!("watch", args, FAILURE),
             Command::Status(args) => run!("status", args, FAILURE),
+            Command::Console(args) => run!("console", args, FAILURE),
             Command::Lock(args) => run!("lock", args, code(args.runs_command())),
             Command::Elect(args) => run!("elect", args, code(!args.observe)),
             Command::Register(args) => run!("register", args, code(!args.command.is_empty())),

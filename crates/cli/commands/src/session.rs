@@ -48,7 +48,7 @@ enum Action {
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
-        let admin = target.admin().await?.or_by_address();
+        let admin = target.admin().await?;
         let Listing { sessions, missing } = match list(&admin, output).await {
             Err(failure) => return Err(unsupported(&target, output).await.unwrap_or(failure)),
             Ok(listing) => listing,

@@ -1,6 +1,6 @@
 //! The formats that servers share with commands: the stored [`limits`]; the [`report`] of a server's
-//! load, [`slow`] requests or [`events`], with its [`query`]; the [`members`] of an ensemble; and the
-//! [`txn_header`] of a backup.
+//! load, [`slow`] requests or [`events`], with its [`query`]; the [`members`] of an ensemble; the
+//! [`txn_header`] of a backup; and the [`token`] that makes an administrator.
 
 pub mod events;
 pub mod limits;
@@ -11,6 +11,7 @@ pub mod routes;
 pub mod sessions;
 pub mod slow;
 mod tenant;
+pub mod token;
 pub mod txn_header;
 
 pub use tenant::Tenant;

@@ -465,6 +465,8 @@ pub struct Admin {
     pub is_super_user_only_mistyped: bool,
     /// Whether everybody with all permissions on `/` is an administrator.
     pub open_root: bool,
+    /// Whether the admin port serves nodes without a verified login.
+    pub open_data: bool,
     /// The web console.
     pub console: Console,
 }

@@ -399,6 +399,7 @@ pub fn admin(settings: Settings<'_>, source: &Source) -> Result<Admin, Error> {
             .own(SUPER_USER_ONLY)
             .is_some_and(|text| values::strict_bool(text).is_none()),
         open_root: settings.own_bool("oxkeeper.admin.openRoot", false),
+        open_data: settings.own_bool("oxkeeper.admin.openData", false),
         console: Console::read(settings, source, command_url),
     })
 }

@@ -4,7 +4,6 @@
 //! | --- | --- |
 //! | [`next_frame`], [`Outbound`] | length-prefixed frames and the send buffer of a socket |
 //! | [`listen()`], [`port_owner()`] | listening sockets, and which process holds a port |
-//! | [`socket_owner()`] | the account that has opened a local connection |
 //! | [`resolve`], [`IpPreference`] | host name resolution that survives a DNS failure |
 //! | [`decrypt_tls`], [`flush_tls`] | TLS on non-blocking sockets (feature `tls`) |
 //! | [`ask_word`], [`Srvr`] | a blocking client for four-letter words, and the fields of `srvr` |
@@ -25,12 +24,11 @@ mod port_owner;
 mod ports;
 mod resolver;
 mod scope;
-mod socket_owner;
 mod srvr;
 #[cfg(feature = "tls")]
 mod tls;
 
-pub use address::{is_loopback, is_wildcard, java_address};
+pub use address::{is_loopback, is_own_address, is_same_machine, is_wildcard, java_address};
 pub use four_letter::{WordError, ask_word};
 pub use frame::{BadLength, FrameHead, next_frame};
 pub use ip_preference::IpPreference;
@@ -38,11 +36,12 @@ pub use listen::{ListenError, Listener, listen, reset_on_close, set_client_optio
 pub use log_rate_limiter::LogRateLimiter;
 pub use outbound::{Flushed, Outbound};
 pub use own_hostname::wait_for_own_name;
+#[cfg(unix)]
+pub use port_owner::listens;
 pub use port_owner::port_owner;
 pub use ports::{Port, Ports};
 pub use resolver::{Resolved, refresh_host, resolve, resolve_uncached};
 pub use scope::lookup;
-pub use socket_owner::socket_owner;
 pub use srvr::{Srvr, names_oxkeeper};
 #[cfg(feature = "tls")]
 pub use tls::{

@@ -42,6 +42,8 @@ pub struct Ports {
     pub https: Option<Port>,
     /// Whether its tree had the last digest that a leader or a file stated; `None` without one.
     pub has_equal_digest: Option<bool>,
+    /// Where its token is, as one word. Only callers on its own machine are told.
+    pub token: Option<String>,
 }
 
 impl Ports {
@@ -84,6 +86,7 @@ impl Ports {
             http: port("http"),
             https: port("https"),
             has_equal_digest: value("digest").map(|it| it == "equal"),
+            token: value("token").map(str::to_owned),
         })
     }
 }
@@ -102,6 +105,7 @@ impl fmt::Display for Ports {
         let digest = self.has_equal_digest.map(|it| if it { "equal" } else { "differs" });
         digest.map_or(Ok(()), |digest| write!(f, " digest={digest}"))?;
         self.ensemble.as_ref().map_or(Ok(()), |id| write!(f, " ensemble={id}"))?;
+        self.token.as_ref().map_or(Ok(()), |token| write!(f, " token={token}"))?;
         f.write_str(if self.has_routes { " routes=client" } else { "" })?;
         writeln!(f)
     }
@@ -120,6 +124,7 @@ mod tests {
             has_routes: true,
             is_observer: true,
             has_equal_digest: Some(false),
+            token: Some("a=%2Fdata".into()),
             client: Some(Port { host: None, number: 2181 }),
             https: Some(Port { host: Some("::1".into()), number: 8080 }),
             ..Ports::default()

@@ -30,9 +30,6 @@ pub const ANONYMOUS: &str = "-";
 pub const USER_SCHEME: &str = "user";
 /// The role whose users have their capabilities also while access control is not enabled.
 pub const ADMIN_ROLE: &str = "oxkeeper.admin";
-/// A caller behind an HTTP proxy has this `ip` identity after the proxy's address, which then names
-/// no user. As an identity it reaches the leader with each write.
-pub const PROXY_MARK: &str = "proxy";
 
 /// Whether `path` is [`NODE`] or lies below it.
 #[inline]

@@ -8,9 +8,7 @@ use ipnet::IpNet;
 use proto::{Id, Zxid, path, perms};
 use smallvec::SmallVec;
 
-use crate::{
-    ADMIN_ROLE, Alias, Capability, Document, Mode, PROXY_MARK, Password, Role, USER_SCHEME,
-};
+use crate::{ADMIN_ROLE, Alias, Capability, Document, Mode, Password, Role, USER_SCHEME};
 
 type Index<T> = HashMap<Box<str>, T, FixedState>;
 
@@ -190,16 +188,16 @@ impl Table {
         self.members(ids).into_iter().map(|member| &*member.name)
     }
 
-    /// Whether one of those users has the capability.
+    /// Whether a user that these identities have logged in as has the capability.
     pub fn has_capability(&self, ids: &[Id], capability: Capability) -> bool {
         let wanted = capability.bits();
-        self.members(ids).iter().any(|member| member.capability_bits & wanted == wanted)
+        self.logged_in(ids).any(|member| member.capability_bits & wanted == wanted)
     }
 
     /// Whether a user who [is in force](Table::is_in_force) gives `ids` the capability.
     pub fn gives_capability(&self, ids: &[Id], capability: Capability) -> bool {
         let wanted = capability.bits();
-        self.members(ids).iter().any(|member| {
+        self.logged_in(ids).any(|member| {
             member.capability_bits & wanted == wanted && self.is_in_force(&member.name)
         })
     }
@@ -282,15 +280,21 @@ impl Table {
         tops.filter_map(|top| Some((top, &self.grants.get(top)?[..])))
     }
 
+    /// The users for whom a secret or a key was shown. An address proves nothing: a proxy lends its
+    /// own to every caller.
+    fn logged_in(&self, ids: &[Id]) -> impl Iterator<Item = &Member> {
+        let proved = ids.iter().filter(|id| id.scheme() != "ip");
+        proved.flat_map(|id| self.members(std::slice::from_ref(id)))
+    }
+
     fn members(&self, ids: &[Id]) -> SmallVec<[&Member; 2]> {
         let mut numbers = SmallVec::<[usize; 2]>::new();
-        let is_proxied = || ids.iter().any(|id| id.scheme() == "ip" && id.text() == PROXY_MARK);
         for id in ids {
             match id.scheme() {
                 USER_SCHEME => numbers.extend(self.by_password.get(id.text()).copied()),
                 "sasl" => numbers.extend(self.by_principal.get(id.text()).copied()),
                 "x509" => numbers.extend(self.by_subject.get(id.text()).copied()),
-                "ip" if !self.networks.is_empty() && !is_proxied() => {
+                "ip" if !self.networks.is_empty() => {
                     let Ok(address) = id.text().parse::<IpAddr>() else { continue };
                     let networks = self.networks.iter().filter(|(it, _)| it.contains(&address));
                     numbers.extend(networks.map(|(_, number)| *number));

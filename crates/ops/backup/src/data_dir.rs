@@ -106,7 +106,7 @@ fn is_used(version_dir: &Path) -> Result<bool> {
 /// Whether a file in `version-2` says nothing about the tree.
 fn is_side_file(file: &Path) -> bool {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with("oxkeeper.events") || name.starts_with("oxkeeper.proof-")
+    name.starts_with("oxkeeper.events") || name == admin_types::token::FILE_NAME
 }
 
 fn entries(dir: &Path) -> Result<Vec<PathBuf>> {

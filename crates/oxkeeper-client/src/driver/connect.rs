@@ -2,12 +2,15 @@
 
 use std::fmt;
 use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::Arc;
 
 use tokio::net::TcpStream;
 
 use crate::Server;
-use crate::security::{Identity, SaslClient, TlsConfig, TlsSession, start_sasl};
+use crate::machine::Logins;
+use crate::security::{Identity, TlsConfig, TlsSession, start_sasl};
 
 /// An open connection.
 pub(super) struct Stream {
@@ -22,6 +25,7 @@ pub(crate) struct ConnectOptions {
     pub tls: Option<TlsConfig>,
     pub identity: Option<Identity>,
     pub connector: Option<Connector>,
+    pub prover: Option<Prover>,
 }
 
 /// Supplies connected sockets in place of the connect string.
@@ -34,12 +38,24 @@ impl fmt::Debug for Connector {
     }
 }
 
-/// Opens a connection and prepares the SASL exchange to run on it, if there is one.
+type Proving = Pin<Box<dyn Future<Output = Option<(String, Vec<u8>)>> + Send>>;
+
+/// Makes the credentials of one connection, from the server's name and the address that it has led to.
+#[derive(Clone)]
+pub(crate) struct Prover(pub Arc<dyn Fn(Server, SocketAddr) -> Proving + Send + Sync>);
+
+impl fmt::Debug for Prover {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Prover")
+    }
+}
+
+/// Opens a connection and prepares the logins to run on it.
 pub(super) async fn open(
     server: Server,
     attempt: u32,
     options: ConnectOptions,
-) -> io::Result<(Stream, Option<Box<SaslClient>>)> {
+) -> io::Result<(Stream, Logins)> {
     let socket = match &options.connector {
         Some(Connector(connect)) => TcpStream::from_std(connect()?)?,
         None => open_socket(&server, attempt).await?,
@@ -48,9 +64,14 @@ pub(super) async fn open(
         Some(identity) => Some(start_sasl(identity, server.host.clone()).await?),
         None => None,
     };
-    let Some(tls) = options.tls else { return Ok((Stream { socket, tls: None }, sasl)) };
+    let proof = match &options.prover {
+        Some(Prover(prove)) => prove(server.clone(), socket.peer_addr()?).await,
+        None => None,
+    };
+    let logins = Logins { sasl, proof };
+    let Some(tls) = options.tls else { return Ok((Stream { socket, tls: None }, logins)) };
     let (socket, session) = tls.connect(&server.host, socket).await?;
-    Ok((Stream { socket, tls: Some(session) }, sasl))
+    Ok((Stream { socket, tls: Some(session) }, logins))
 }
 
 /// Tries each address of a server, starting with a different one at each attempt.

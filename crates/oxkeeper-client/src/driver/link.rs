@@ -10,14 +10,14 @@ use tokio::net::TcpStream;
 
 use super::connect::{self, ConnectOptions, Stream};
 use crate::Server;
-use crate::security::SaslClient;
+use crate::machine::Logins;
 
 /// Far above the servers' limit: a client that cannot read an oversized node cannot repair it.
 const FRAME_MAX_BYTES: usize = 64 << 20;
 /// The size of one socket read.
 const CHUNK_BYTES: usize = 16 << 10;
 
-type Opening = Pin<Box<dyn Future<Output = io::Result<(Stream, Option<Box<SaslClient>>)>> + Send>>;
+type Opening = Pin<Box<dyn Future<Output = io::Result<(Stream, Logins)>> + Send>>;
 
 pub(super) struct Link {
     options: ConnectOptions,
@@ -37,7 +37,7 @@ enum LinkState {
 
 /// An event on the connection.
 pub(super) enum LinkEvent {
-    Connected(Option<Box<SaslClient>>),
+    Connected(Logins),
     /// Bytes arrived, which may complete frames.
     Input,
     /// The socket is writable.
@@ -69,9 +69,9 @@ impl Link {
         let event = match &mut self.state {
             LinkState::None => std::future::pending().await,
             LinkState::Connecting(connecting) => match connecting.await {
-                Ok((stream, sasl)) => {
+                Ok((stream, logins)) => {
                     self.state = LinkState::Open(stream);
-                    Ok(LinkEvent::Connected(sasl))
+                    Ok(LinkEvent::Connected(logins))
                 }
                 Err(error) => Err(error),
             },

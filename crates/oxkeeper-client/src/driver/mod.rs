@@ -12,7 +12,7 @@ use tokio::sync::{oneshot, watch};
 
 use crate::machine::{Input, Machine, Output, Reply, Settings, WatcherId};
 use crate::{Event, Session, State};
-pub(crate) use connect::{ConnectOptions, Connector};
+pub(crate) use connect::{ConnectOptions, Connector, Prover};
 use link::{Link, LinkEvent};
 use probe::Probe;
 
@@ -122,7 +122,7 @@ impl Driver {
 
     fn on_link_event(&mut self, event: LinkEvent) {
         match event {
-            LinkEvent::Connected(sasl) => self.handle(Input::Connected { sasl }),
+            LinkEvent::Connected(logins) => self.handle(Input::Connected(logins)),
             LinkEvent::Input => {
                 let now = Instant::now();
                 let machine = &mut self.machine;

@@ -87,6 +87,14 @@ impl<T> Machine<T> {
         self.outputs.push_back(Output::Connect { server, attempt });
     }
 
+    /// Drops the proof of the last connection, which must not reach another server.
+    pub(super) fn replace_proof(&mut self, proof: Option<(String, Vec<u8>)>) {
+        self.credentials.retain(|credential| !credential.is_proof);
+        if let Some((scheme, auth)) = proof {
+            self.credentials.insert(0, Credential { scheme, auth, token: None, is_proof: true });
+        }
+    }
+
     pub(super) fn send_connect_request(&mut self, now: Instant, sasl: Option<Box<SaslClient>>) {
         let Phase::Connecting { deadline } = self.phase else { return };
         self.phase = Phase::Handshake { deadline, sasl };

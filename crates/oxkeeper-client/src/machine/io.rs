@@ -51,6 +51,15 @@ pub(crate) enum Watched {
     Added(AddWatchMode),
 }
 
+/// How one connection authenticates, besides the credentials of the session.
+#[derive(Debug)]
+pub(crate) struct Logins {
+    /// The SASL exchange to run on it.
+    pub sasl: Option<Box<SaslClient>>,
+    /// A scheme and credentials that are valid only on it.
+    pub proof: Option<(String, Vec<u8>)>,
+}
+
 /// An input of the state machine.
 #[derive(Debug)]
 pub(crate) enum Input<'a, T> {
@@ -62,8 +71,8 @@ pub(crate) enum Input<'a, T> {
     Forget(WatcherId),
     /// The caller closes the session.
     Close(T),
-    /// The requested connection is open. `sasl` is the SASL exchange to run on it, if any.
-    Connected { sasl: Option<Box<SaslClient>> },
+    /// The requested connection is open.
+    Connected(Logins),
     /// The connection was lost or could not be opened.
     Disconnected,
     /// A frame arrived; the length prefix is removed.

@@ -23,5 +23,5 @@ mod watches;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use io::{Call, Input, OnReply, Output, Reply, Watched, WatcherId};
+pub(crate) use io::{Call, Input, Logins, OnReply, Output, Reply, Watched, WatcherId};
 pub(crate) use session::{Machine, Settings};

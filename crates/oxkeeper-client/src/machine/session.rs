@@ -7,6 +7,7 @@ use proto::{ErrorCode, OpCode, ReplyHeader, WatcherEvent, Zxid, xid};
 use proto::{EventKind, PageCursor, RequestHeader};
 
 use super::hosts::Hosts;
+use super::io::Logins;
 use super::renewal::{Proof, Renewal};
 use super::sasl::SaslExchange;
 use super::timeouts::Timeouts;
@@ -104,6 +105,8 @@ pub(super) struct Credential<T> {
     pub auth: Vec<u8>,
     /// The caller that awaits the first acknowledgement.
     pub token: Option<T>,
+    /// It is valid only on the present connection.
+    pub is_proof: bool,
 }
 
 impl<T> Machine<T> {
@@ -139,11 +142,17 @@ impl<T> Machine<T> {
         match input {
             Input::Call(call) => self.on_call(now, call),
             Input::Authenticate { scheme, auth, token } => {
-                self.on_authenticate(now, Credential { scheme, auth, token: Some(token) });
+                self.on_authenticate(
+                    now,
+                    Credential { scheme, auth, token: Some(token), is_proof: false },
+                );
             }
             Input::Forget(watcher) => self.watches.forget(watcher),
             Input::Close(token) => self.on_close(now, token),
-            Input::Connected { sasl } => self.send_connect_request(now, sasl),
+            Input::Connected(Logins { sasl, proof }) => {
+                self.replace_proof(proof);
+                self.send_connect_request(now, sasl);
+            }
             Input::Disconnected => self.on_disconnect(now),
             Input::Frame(frame) => self.on_frame(now, frame),
             Input::Probed { server, is_read_write } => self.on_probed(now, server, is_read_write),

@@ -1,12 +1,13 @@
 //! What the handlers of HTTP requests work with.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use proto::Id;
-use server::control::{Entrance, Origin, Security, ServerHandle};
+use server::control::{Entrance, Security, ServerHandle};
 use tls::rustls::pki_types::CertificateDer;
 
 use super::authorization::credentials::CertificateError;
@@ -57,10 +58,13 @@ pub(super) struct Admin {
 pub(super) struct Caller {
     pub(super) address: IpAddr,
     pub(super) port: u16,
-    pub(super) origin: Origin,
+    /// The local address of the socket, for which a proof of the token must have been made.
+    pub(super) own: SocketAddr,
     pub(super) entrance: Entrance,
     pub(super) security: Security,
     pub(super) connection: Connection,
+    /// Whether the present response has no end of its own; see [`super::http::half_close`].
+    pub(super) is_endless: Arc<AtomicBool>,
     /// The caller's certificate chain; empty if it has presented none.
     pub(super) certificates: Arc<[CertificateDer<'static>]>,
     /// What the connection proves. Certificates are validated once, when this is first needed.

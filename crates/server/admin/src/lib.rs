@@ -20,9 +20,9 @@
 //! | `/sessions/...` | `sessions`: lists sessions, and closes one |
 //! | any, on the port of `-javaagent` | `jmx`: the page of the JMX exporter |
 //! | `/backup/...` | `backup`: snapshots and transactions for `oxkeeper backup` and `undelete` |
+//! | `/console_link`, `/console/sign-in` | `console::sign_in`: a link for a browser, and its use |
 //! | `/`, `/console/`, `/api/...` | `console`: the web console; `api`: its routes that act as a client |
 
-mod access_init;
 mod api;
 mod authorization;
 mod backup;

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use admin_types::routes::{ACCESS_STATUS, SERVERS};
+use admin_types::routes::{ACCESS_STATUS, CONSOLE_LINK, SERVERS};
 use axum::extract::State;
 use axum::middleware::from_fn_with_state;
 use axum::{Extension, Router};
 use config::Config;
-use ops::access::proof::INIT_ROUTE;
 use rbac::Capability::{Administer, Observe, Operate};
 use tracing::warn;
 
@@ -19,7 +18,7 @@ use super::commands::{self, dispatch};
 use super::context::Admin;
 use super::diagnostics::{access_status, health, load, log_level, metrics, ports, top_paths};
 use super::jmx::Exporter;
-use super::{access_init, api, backup, changes, console, members, sessions};
+use super::{api, backup, changes, console, members, sessions};
 
 /// All routes and commands of an admin port with this configuration.
 pub fn admin_routes(config: &Config) -> Routes<impl Sized + use<>> {
@@ -45,8 +44,8 @@ fn routes_without_console() -> Routes<Arc<Admin>> {
     Routes::default()
         .route("GET /livez", Public, health::live)
         .route("GET /readyz", Public, health::ready)
-        .route(&format!("GET {}", net::Ports::ROUTE), Public, ports::get)
-        .route("GET /log_level", Authenticated, log_level::get)
+        .route(&format!("GET {}", net::Ports::ROUTE), Requirement::Discovery, ports::get)
+        .route("GET /log_level", observe("logLevel"), log_level::get)
         .route("PUT /log_level", operate("logLevel"), log_level::put)
         .route("GET /members", Authenticated, members::list::list)
         .route("POST /members/reconfig", operate("reconfig"), members::changes::reconfig)
@@ -67,7 +66,7 @@ fn routes_without_console() -> Routes<Arc<Admin>> {
             Requirement::Capability(Administer, "access"),
             access_status::get,
         )
-        .route(&format!("POST {INIT_ROUTE}"), Requirement::Proof, access_init::post)
+        .route(&format!("POST {CONSOLE_LINK}"), Client, console::sign_in::link)
         .route("GET /sessions", sessions::LIST, sessions::list)
         .route("POST /sessions/close", sessions::CLOSE, sessions::close)
         .route("GET /top_paths", observe("topPaths"), top_paths::top)

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
+use admin_types::token::Token;
 use config::Config;
 use crossbeam_utils::sync::{ShardedLockReadGuard, ShardedLockWriteGuard};
 use peer::auth::Rules;
@@ -10,7 +11,7 @@ use proto::jute::Limits;
 use quorum_net::ElectionPort;
 use tree::{DataTree, Watches};
 
-use crate::access::{AccessLog, PasswordChecks, PasswordThrottle, Policy};
+use crate::access::{AccessLog, Browsers, OwnToken, PasswordChecks, PasswordThrottle, Policy};
 use crate::clock::Clock;
 use crate::memory::MemoryUsage;
 use crate::observe::disk::DiskStatus;
@@ -33,6 +34,8 @@ pub(crate) struct Shared {
     pub(crate) clock: Clock,
     pub(crate) rules: Arc<Rules>,
     pub(crate) policy: Policy,
+    pub(crate) token: OwnToken,
+    pub(crate) browsers: Browsers,
     pub(crate) access_log: AccessLog,
     pub(crate) passwords: PasswordThrottle,
     pub(crate) password_checks: PasswordChecks,
@@ -55,13 +58,15 @@ pub(crate) struct Shared {
 
 impl Shared {
     /// Starts with an empty tree; `seed` is for its hash tables.
-    pub(crate) fn new(config: Config, clock: Clock, rules: Rules, seed: u64) -> Self {
+    pub(crate) fn new(config: Config, clock: Clock, rules: Rules, token: Token, seed: u64) -> Self {
         let rules = Arc::new(rules);
         let disk = DiskStatus::default();
         let events = Arc::new(Events::new(clock));
         Shared {
             clock,
             policy: Policy::new(&config, &rules),
+            token: OwnToken::new(token),
+            browsers: Browsers::default(),
             access_log: AccessLog::new(rules.clone(), events.clone(), config.audit.enabled),
             events,
             slow_requests: SlowRequests::new(config.limits.slow_request_threshold_ms),

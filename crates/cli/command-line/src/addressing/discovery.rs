@@ -6,16 +6,13 @@
 use client::Server;
 use futures_util::future::join_all;
 use net::{Port, Ports, is_loopback};
-use ops::admin_port::{AdminClient, Error, Method, StatusCode, Url, parse_url};
+use ops::admin_port::{Error, Url, parse_url};
 use ops::{Failure, FailureKind};
 
 use super::{Address, Target, parse_servers};
-use crate::client_port::{ASK_TIMEOUT, ClientPort};
+use crate::client_port::ClientPort;
 use crate::output::Output;
 use crate::tls_probe::speaks_tls;
-
-/// Far above a server's list of its ports; it stops the endless answer of another program.
-const PORTS_MAX_BYTES: usize = 4096;
 
 impl Target {
     /// Parses the named admin ports. A URL without a scheme means HTTPS if there are TLS files and
@@ -103,19 +100,7 @@ impl Target {
 
     /// Asks an admin port for its server's ports and process; `None` if it has no such route.
     pub(super) async fn ports_at(&self, url: &Url) -> Result<Option<Ports>, Error> {
-        let client = self.anonymous().open(vec![url.clone()])?;
-        let request = client.request(Method::GET, url, Ports::ROUTE).timeout(ASK_TIMEOUT);
-        let mut response = match AdminClient::send(url, request).await {
-            Err(Error::Refused { status: StatusCode::NOT_FOUND, .. }) => return Ok(None),
-            response => response?,
-        };
-        let mut body = Vec::new();
-        while body.len() < PORTS_MAX_BYTES
-            && let Some(chunk) = response.chunk().await.map_err(|error| Error::io(url, &error))?
-        {
-            body.extend_from_slice(&chunk);
-        }
-        Ok(Ports::parse(&String::from_utf8_lossy(&body)))
+        self.anonymous().open(vec![url.clone()])?.ports(url).await
     }
 }
 

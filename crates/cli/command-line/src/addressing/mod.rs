@@ -14,6 +14,7 @@ mod routes;
 mod same_ensemble;
 mod settings;
 
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -71,6 +72,8 @@ pub struct Target {
     /// can be read only once.
     java: Arc<OnceLock<Result<ClientSettings, Failure>>>,
     pub session_timeout: Option<Duration>,
+    /// Where this process finds the token, if not where the server says.
+    pub token_dir: Option<PathBuf>,
 }
 
 impl Target {
@@ -109,6 +112,7 @@ impl Target {
             logins,
             java: Arc::default(),
             session_timeout: timeout,
+            token_dir: None,
         })
     }
 
@@ -218,6 +222,7 @@ impl Target {
             logins: logins.map(|(scheme, secret)| (scheme.into(), secret.into())).collect(),
             session_timeout: self.session_timeout,
             settings: java,
+            token_dir: self.token_dir.clone(),
         })
     }
 
@@ -283,7 +288,7 @@ impl Target {
                 Err(failure) => self.usable_later_admin(&failure).await.ok_or(failure)?,
             },
         };
-        Ok(self.logged_in().open(urls)?)
+        Ok(self.logged_in().open_with_tokens(urls).await?)
     }
 
     /// The target that leads to the client port of `url`, which is one of [`Target::admin`].

@@ -1,4 +1,4 @@
-//! Finds the HTTP routes of the named servers: on their client ports with an administrator's login,
+//! Finds the HTTP routes of the named servers: on their client ports for an administrator,
 //! and otherwise on their admin ports.
 
 use std::time::Duration;
@@ -14,13 +14,13 @@ use tokio::time::timeout;
 use super::discovery::candidates;
 use super::{Target, parse_servers};
 use crate::client_port::{AskError, ClientPort};
-use crate::output::Output;
 use crate::tls_probe::speaks_tls;
 
 /// Only a tunnel leads to another machine's loopback port, so a firewall's silence is not awaited.
 const HIDDEN_PORT_TIMEOUT: Duration = Duration::from_secs(1);
-const NEEDS_LOGIN: &str = "the client port needs an administrator's login for this. Pass --auth \
-    digest:USER:PASSWORD; `oxkeeper access init USER` on a server's host creates the first one";
+const NEEDS_LOGIN: &str = "this needs an administrator. Run it on a server's host as root or as \
+    the server's account, or pass --auth digest:USER:PASSWORD; `oxkeeper access init USER` on such \
+    a host creates the first user";
 
 /// The ports that have the routes which a command needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -100,25 +100,7 @@ impl Target {
                 urls.push(client_port_url(server, &options)?);
             }
         }
-        Ok(options.open(urls)?)
-    }
-
-    /// The client of the routes on the only named client port, for a request that needs no login.
-    pub async fn routes_of_one_client_port(&self, output: Output) -> Result<AdminClient, Failure> {
-        let port = self.client_port(output).await?;
-        let [server] = &parse_servers(&port.servers)?[..] else {
-            return Err(Failure::invalid("this is for one server; name only it with --servers"));
-        };
-        let ports = port.ask_ports(server).await.map_err(|why| {
-            Failure::new(format!("{server} {why}")).with_kind(FailureKind::Unreachable)
-        })?;
-        if !ports.is_some_and(|ports| ports.has_routes) {
-            let text =
-                format!("{server} is Apache ZooKeeper or an older Oxkeeper; use another member");
-            return Err(Failure::new(text).with_kind(FailureKind::Unsupported));
-        }
-        let options = Options { client_port_tls: port.tls, ..Options::default() };
-        Ok(options.open(vec![client_port_url(server, &options)?])?)
+        Ok(options.open_with_tokens(urls).await?)
     }
 
     /// How to ask `server` for its ports. The TLS files may be meant for the admin port alone.
@@ -217,7 +199,8 @@ fn client_port_url(server: &Server, options: &Options) -> Result<Url, Error> {
 /// The URL of the routes on the client port, if that accepts the login.
 async fn on_client_port(server: &Server, options: &Options) -> Result<Url, Failure> {
     let url = client_port_url(server, options)?;
-    let Err(error) = options.open(vec![url.clone()])?.servers(&url).await else { return Ok(url) };
+    let client = options.open_with_tokens(vec![url.clone()]).await?;
+    let Err(error) = client.servers(&url).await else { return Ok(url) };
     let message = match &error {
         Error::Refused { body, .. }
             if options.auth.is_none() && body["code"] == "not_administrator" =>

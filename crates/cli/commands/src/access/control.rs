@@ -43,7 +43,7 @@ enum Action {
         /// Read the password from standard input [default: ask in the terminal]
         #[arg(long)]
         password_stdin: bool,
-        /// The server's dataDir, as proof where its own machine is no administrator, as with TLS
+        /// The server's dataDir, if it is mounted here at another path than in the server
         #[arg(long, value_name = "DIR", value_parser = command_line::local_dir())]
         data_dir: Option<PathBuf>,
     },
@@ -89,8 +89,7 @@ impl Args {
         let (wanted, yes) = match &self.action {
             Action::Init { name, password_stdin, data_dir } => {
                 let target = target.asking_beside_input()?;
-                return init::run(&target, name, *password_stdin, data_dir.as_deref(), output)
-                    .await;
+                return init::run(target, name, *password_stdin, data_dir.as_deref(), output).await;
             }
             Action::Status => return status(&target, &read(&target, output).await?, output).await,
             Action::Explain { user, path } => {

@@ -75,8 +75,8 @@ impl Args {
             confirm(&format!("on {servers}, this changes the limits of /, and so of every client"))
                 .await?;
         }
-        let connection =
-            target.ensemble_port(output).await?.without_chroot().open_for_administration(output)?;
+        let port = target.ensemble_port(output).await?.without_chroot();
+        let connection = port.preferring_own_server().await?.open_for_administration(output)?;
         let done = self.execute(&connection, tenant, output).await;
         connection.close().await;
         connection.port.explain_refusal(done).await.map(|()| 0)

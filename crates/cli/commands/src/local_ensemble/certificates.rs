@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 pub(super) const SETTING: &str = "oxkeeper.tls.dir";
-/// Once certificates are required, being on the server's machine makes nobody an administrator.
+/// The client's certificate administers, so that a browser or another host needs no password.
 pub(super) const SUPER_USER: (&str, &str) = ("X509AuthenticationProvider.superUser", "CN=client");
 
 /// The directory with the authority.

@@ -95,14 +95,16 @@ impl Ensemble {
         }
         let consoles: Vec<_> = members.iter().filter_map(Member::console_url).collect();
         let tls = tls_dir(&members).map(|dir| format!(" --tls-dir {}", dir.display()));
+        let tls = tls.unwrap_or_default();
         logging::print(&format!(
             "Started {} servers; configurations, data and logs are in {}\n\
-             Connect with: oxkeeper cli -server {}{}\nConsole: {}\n{HELP}\n\n",
+             Connect with: oxkeeper cli -server {}{tls}\nConsole: {}\n\
+             Sign in with: oxkeeper console --servers {}{tls}\n{HELP}\n\n",
             members.len(),
             self.dir.display(),
             connect_string(&members),
-            tls.unwrap_or_default(),
             consoles.join(" "),
+            connect_string(&members),
         ));
         let result = watch(&layout, &mut members, &events()?);
         // Signal all of them first, so that they shut down in parallel.

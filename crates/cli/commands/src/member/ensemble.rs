@@ -27,7 +27,7 @@ pub(super) struct Ensemble {
 
 impl Ensemble {
     pub async fn open(target: &Target, timeout: Duration, output: Output) -> Result<Self, Failure> {
-        let client = target.admin().await?.or_by_address();
+        let client = target.admin().await?;
         let servers = client.urls().to_vec();
         let began = Instant::now();
         let name = servers.iter().map(Url::authority).collect::<Vec<_>>().join(",");

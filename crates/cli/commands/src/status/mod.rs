@@ -74,7 +74,7 @@ impl Args {
 /// port, are asked one by one.
 async fn list_of(target: &Target, output: Output) -> Result<List, Failure> {
     let from_admin = async {
-        let admin = target.admin().await?.or_by_address();
+        let admin = target.admin().await?;
         let mut list: List = admin.get_json("/members", &[]).await?;
         for member in &mut list.members {
             if member.is_silent && member.role == Role::Unknown {

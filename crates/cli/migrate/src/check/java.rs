@@ -59,6 +59,14 @@ pub(super) fn all(site: &Site, config: &Config, process: &Process, java: &Launch
     found
 }
 
+/// The 9 of `zookeeper-3.9.6.jar`.
+pub(crate) fn minor_release(java: &Launch) -> Option<u32> {
+    class_path(java)?.iter().find_map(|jar| {
+        let version = jar.file_name()?.to_str()?.strip_prefix("zookeeper-3.")?;
+        version.split('.').next()?.parse().ok()
+    })
+}
+
 /// Of the file or the link to it. The modification time would miss `mv` and `cp -p`.
 fn last_change(file: &Path) -> Option<SystemTime> {
     let changed = |meta: fs::Metadata| {
@@ -70,7 +78,7 @@ fn last_change(file: &Path) -> Option<SystemTime> {
 }
 
 /// With wildcards expanded; `None` if neither a flag nor a variable names it.
-pub(crate) fn class_path(java: &Launch) -> Option<Vec<PathBuf>> {
+fn class_path(java: &Launch) -> Option<Vec<PathBuf>> {
     let text = java.java_command().class_path;
     let expand = |entry: &str| match entry.strip_suffix('*') {
         Some(dir) => {

@@ -1,6 +1,7 @@
 //! `oxkeeper migrate check`: what would stop or change. It writes no file.
 
 mod data;
+mod http;
 mod java;
 mod settings;
 
@@ -10,7 +11,7 @@ use net::Srvr;
 use serde::Serialize;
 use serde_json::json;
 
-pub(crate) use self::java::class_path;
+pub(crate) use self::java::minor_release;
 use crate::launch::Launch;
 use crate::process::{Kind, Process};
 use crate::site::Site;
@@ -82,6 +83,7 @@ pub(crate) async fn findings(
     match loaded {
         Ok(config) => {
             found.extend(settings::all(&config, java));
+            found.extend(http::all(&config, process, minor_release(java)));
             found.extend(data::owners(&config, &own));
             found.extend(data::space(&config));
             let mut served = None;

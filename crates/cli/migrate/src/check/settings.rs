@@ -55,10 +55,6 @@ pub(super) fn all(config: &Config, java: &Launch) -> Vec<Finding> {
         let fix = "use /metrics on the admin port, or the JMX exporter as -javaagent; `oxkeeper session close` ends a session";
         found.push(change("JMX", format!("nothing will listen on the JMX port {port}"), fix));
     }
-    if config.admin.enabled && property("zookeeper.admin.serverAddress").is_none() {
-        let what = format!("the admin port {} will listen on 127.0.0.1 only", config.admin.port);
-        found.push(change("admin port", what, "set admin.serverAddress if other machines use it"));
-    }
     found.extend(locale(config, java));
     found
 }

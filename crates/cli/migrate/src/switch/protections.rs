@@ -6,7 +6,7 @@ use command_line::{Failure, escape_controls, speaks_tls};
 use config::{Config, keys};
 
 use super::stored_access;
-use crate::check::class_path;
+use crate::check::minor_release;
 use crate::launch::Launch;
 
 const PATHS_SHOWN: usize = 5;
@@ -150,14 +150,6 @@ fn newer_settings(config: &Config, minor: u32) -> Vec<String> {
         )
     };
     lost.into_iter().map(text).collect()
-}
-
-/// The 9 of `zookeeper-3.9.6.jar`.
-fn minor_release(java: &Launch) -> Option<u32> {
-    class_path(java)?.iter().find_map(|jar| {
-        let version = jar.file_name()?.to_str()?.strip_prefix("zookeeper-3.")?;
-        version.split('.').next()?.parse().ok()
-    })
 }
 
 fn value<'a>(config: &'a Config, key: &str) -> Option<&'a str> {

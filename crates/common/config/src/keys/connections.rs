@@ -325,7 +325,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         OneOf(&["true", "false"]),
         STANDALONE,
-        "With true, only the super user is an administrator, whatever the ACL of / allows. Any other value counts as true"
+        "With true, only the super user is an administrator. Any other value counts as true"
     )
     .older("oxkeeper.admin.superUserOnly"),
     prop!(
@@ -333,9 +333,17 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("false", "-"),
         Bool,
         STANDALONE,
-        "With true, whoever has all permissions on / is an administrator, also from another machine. While / is open to all, that is every caller"
+        "With true, whoever has all permissions on / is an administrator, as in Java. While / is open to all, that is every caller"
     )
     .older("oxkeeper.admin.openRoot"),
+    prop!(
+        "oxkeeper.admin.openData",
+        ("false", "-"),
+        Bool,
+        STANDALONE,
+        "With true, the admin port serves nodes without a login, as their ACLs allow. Past values still need an administrator"
+    )
+    .older("oxkeeper.admin.openData"),
     prop!(
         "oxkeeper.watchReplay",
         ("false", "-"),

@@ -32,6 +32,7 @@ pub const RESTRICTIONS: &[(&str, Kind)] = &[
     ("admin.restore.enabled", OFF),
     ("admin.forceHttps", ON),
     ("admin.needClientAuth", ON),
+    ("oxkeeper.admin.openData", OFF),
     ("oxkeeper.admin.openRoot", OFF),
     ("oxkeeper.admin.superUserOnly", ON),
     ("oxkeeper.changeFeed", OFF),

@@ -1,10 +1,13 @@
-//! Which process listens on a port, for error messages.
+//! Which process listens on a port.
 
 #[cfg(any(windows, test))]
 mod netstat;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
+
+#[cfg(unix)]
+pub use system::listens;
 
 /// The process that listens on a TCP port, such as `process 4711 (java)`.
 ///

@@ -6,16 +6,26 @@ pub(super) fn listener(port: u16) -> Option<(u32, String)> {
     let inode = ["/proc/net/tcp", "/proc/net/tcp6"]
         .iter()
         .filter_map(|table| fs::read_to_string(table).ok())
-        .find_map(|table| listening_inode(&table, port))?;
+        .find_map(|table| listening_inodes(&table, port).next())?;
     let pid = process_with_socket(&inode)?;
     let name = fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
     Some((pid, name.trim().to_owned()))
 }
 
-/// Finds the line in state LISTEN (0A) with this local port; gives its inode.
-fn listening_inode(table: &str, port: u16) -> Option<String> {
+/// Whether a process listens on a TCP port. Linux only.
+pub fn listens(pid: u32, port: u16) -> bool {
+    let process = Path::new("/proc").join(pid.to_string());
+    let is_own = |inode| has_descriptor(&process.join("fd"), &format!("socket:[{inode}]"));
+    ["net/tcp", "net/tcp6"]
+        .iter()
+        .filter_map(|table| fs::read_to_string(process.join(table)).ok())
+        .any(|table| listening_inodes(&table, port).any(is_own))
+}
+
+/// The inodes of the lines in state LISTEN (0A) with this local port.
+fn listening_inodes(table: &str, port: u16) -> impl Iterator<Item = String> {
     let wanted = format!(":{port:04X}");
-    table.lines().skip(1).find_map(|line| {
+    table.lines().skip(1).filter_map(move |line| {
         let mut fields = line.split_whitespace();
         let local = fields.nth(1)?;
         let state = fields.nth(1)?;
@@ -48,7 +58,7 @@ mod tests {
         let table = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n\
                      \x20  0: 0100007F:0885 0100007F:9999 01 00000000:00000000 00:00000000 00000000     0        0 11 1\n\
                      \x20  1: 0100007F:0885 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 4242 1\n";
-        assert_eq!(listening_inode(table, 2181).as_deref(), Some("4242"));
-        assert_eq!(listening_inode(table, 2182), None);
+        assert_eq!(listening_inodes(table, 2181).next().as_deref(), Some("4242"));
+        assert_eq!(listening_inodes(table, 2182).next(), None);
     }
 }

@@ -148,7 +148,7 @@ impl Rules {
         match id.scheme() {
             "digest" if self.digest.is_some() => id.text().split(':').next().unwrap_or_default(),
             rbac::USER_SCHEME => permissions::digest_user(id),
-            "ip" if id.text() != rbac::PROXY_MARK => id.text(),
+            "ip" => id.text(),
             "x509" if self.x509.is_some() => id.text(),
             "sasl" if self.sasl.is_some() => id.text(),
             _ => "",

@@ -101,7 +101,7 @@ impl Prep<'_> {
         Err(ErrorCode::Unimplemented)
     }
 
-    /// Whether somebody could still disable access control. A principal, subject or address may be
+    /// Whether somebody could still disable access control. A principal or subject may be
     /// mistyped, so it counts only if the caller has it.
     fn can_be_disabled(&self, document: &Document) -> bool {
         let has_password = |name: &str| {

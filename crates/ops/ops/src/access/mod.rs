@@ -3,7 +3,6 @@
 mod change;
 pub mod coverage;
 mod plan;
-pub mod proof;
 pub mod report;
 pub mod store;
 pub mod subject;

@@ -100,7 +100,7 @@ fn disabling(document: &Document) -> String {
         .unwrap_or_default();
     format!(
         "disabling access control, which OPENS {} to every client that its ACLs \
-         admit. The ACL of / will decide again who can download and replace all data. A digest ACL \
+         admit. A digest ACL \
          with a hash will match only the password that it was made with. One that the scheme auth \
          has made for a user (digest:NAME:stored-password) still needs that user's present \
          password, and matches nobody on Java or Oxkeeper 0.2.0{warning}",

@@ -4,10 +4,13 @@ mod error;
 mod lines;
 mod members;
 mod options;
+mod token;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use net::Ports;
 use reqwest::header::{AUTHORIZATION, HeaderValue};
 pub use reqwest::{Method, RequestBuilder, Response, StatusCode, Url};
 use serde::de::DeserializeOwned;
@@ -17,12 +20,18 @@ pub use error::Error;
 pub use lines::Lines;
 pub use members::{is_client_port, server_name, through};
 pub use options::{Options, parse_url};
+use token::OwnPort;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Routes that stay open must send something more often than this.
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// How much of a refusal is read.
 const REFUSAL_MAX_BYTES: usize = 64 << 10;
+
+/// Far above a server's list of its ports; it stops the endless answer of another program.
+const PORTS_MAX_BYTES: usize = 16 << 10;
+/// How long to wait for that list.
+const PORTS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The admin ports of one or more servers of an ensemble.
 #[derive(Debug, Clone)]
@@ -33,6 +42,8 @@ pub struct AdminClient {
     client_port_http: Option<reqwest::Client>,
     urls: Vec<Url>,
     authorization: Option<HeaderValue>,
+    /// The ports on this machine whose token this account can read.
+    own_ports: Vec<OwnPort>,
     on_reload_error: Option<fn(&tls::ReloadError)>,
 }
 
@@ -42,30 +53,52 @@ impl AdminClient {
         &self.urls
     }
 
-    /// A client without credentials names its address as its identity, as servers of earlier
-    /// releases require.
-    #[must_use]
-    pub fn or_by_address(mut self) -> Self {
-        self.authorization.get_or_insert(HeaderValue::from_static("ip"));
-        self
-    }
-
     /// A request with the user's credentials. `route` begins with a slash.
     pub fn request(&self, method: Method, server: &Url, route: &str) -> RequestBuilder {
+        if let Some(own) = self.own_ports.iter().find(|own| own.serves(server)) {
+            return own.request(method, server, route);
+        }
+        let request = self.anonymous_request(method, server, route);
+        match &self.authorization {
+            Some(value) => request.header(AUTHORIZATION, value.clone()),
+            None => request,
+        }
+    }
+
+    fn anonymous_request(&self, method: Method, server: &Url, route: &str) -> RequestBuilder {
         let url = format!("{}{route}", server.as_str().trim_end_matches('/'));
         if let Err(error) = self.http.refresh()
             && let Some(report) = self.on_reload_error
         {
             report(&error);
         }
-        let request = match &self.client_port_http {
+        match &self.client_port_http {
             Some(http) if is_client_port(server) => http.request(method, url),
             _ => self.http.current().request(method, url),
-        };
-        match &self.authorization {
-            Some(value) => request.header(AUTHORIZATION, value.clone()),
-            None => request,
         }
+    }
+
+    /// Asks a server for its ports and its process, without credentials; `None` if it has no such route.
+    pub async fn ports(&self, server: &Url) -> Result<Option<Ports>, Error> {
+        Ok(self.ports_with_address(server).await?.map(|(ports, _)| ports))
+    }
+
+    /// Also returns the address that has answered.
+    async fn ports_with_address(&self, server: &Url) -> Result<Option<(Ports, SocketAddr)>, Error> {
+        let request =
+            self.anonymous_request(Method::GET, server, Ports::ROUTE).timeout(PORTS_TIMEOUT);
+        let mut response = match Self::send(server, request).await {
+            Err(Error::Refused { status: StatusCode::NOT_FOUND, .. }) => return Ok(None),
+            response => response?,
+        };
+        let mut body = Vec::new();
+        while body.len() < PORTS_MAX_BYTES
+            && let Some(chunk) =
+                response.chunk().await.map_err(|error| Error::io(server, &error))?
+        {
+            body.extend_from_slice(&chunk);
+        }
+        Ok(Ports::parse(&String::from_utf8_lossy(&body)).zip(response.remote_addr()))
     }
 
     /// Sends a request. Any status but a success is an error.

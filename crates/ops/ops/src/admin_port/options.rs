@@ -1,6 +1,7 @@
 //! Builds the client of the admin port from URLs, credentials and TLS files.
 
 use std::fmt;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -27,6 +28,8 @@ pub struct Options {
     pub key: Option<PathBuf>,
     /// Replaces those three for client ports, where Java's stores count too.
     pub client_port_tls: Option<Arc<ClientConfig>>,
+    /// A host name, and the only one of its addresses to connect to.
+    pub only_address: Option<(String, SocketAddr)>,
     /// Called when changed TLS files cannot be used. Requests go on with the previous ones.
     pub on_reload_error: Option<fn(&tls::ReloadError)>,
 }
@@ -44,7 +47,8 @@ impl Options {
         let auth = self.auth.as_deref();
         let authorization = auth.map(authorization).transpose()?;
         let args = self.clone();
-        let with_tls = |tls: &ClientConfig| build(builder().tls_backend_preconfigured(tls.clone()));
+        let with_tls =
+            |tls: &ClientConfig| build(self.builder().tls_backend_preconfigured(tls.clone()));
         let client_port_http = self.client_port_tls.as_deref().map(with_tls).transpose()?;
         let has_own_tls = |url| client_port_http.is_some() && is_client_port(url);
         let is_plain = urls.iter().all(|url| url.scheme() == "http" || has_own_tls(url));
@@ -55,12 +59,13 @@ impl Options {
             client_port_http,
             urls,
             authorization,
+            own_ports: Vec::new(),
             on_reload_error: self.on_reload_error,
         })
     }
 
     fn http_client(&self, is_plain: bool) -> Result<reqwest::Client, Error> {
-        let mut http = builder();
+        let mut http = self.builder();
         if let Some(path) = &self.cacert {
             let trusted = Certificate::from_pem_bundle(&read(path)?).unwrap_or_default();
             if trusted.is_empty() {
@@ -81,16 +86,20 @@ impl Options {
         }
         build(http)
     }
-}
 
-/// Credentials go to the named servers only: no proxy, no redirect.
-fn builder() -> reqwest::ClientBuilder {
-    reqwest::Client::builder()
-        .no_proxy()
-        .redirect(Policy::none())
-        .http1_only()
-        .connect_timeout(CONNECT_TIMEOUT)
-        .read_timeout(READ_TIMEOUT)
+    /// Credentials go to the named servers only: no proxy, no redirect.
+    fn builder(&self) -> reqwest::ClientBuilder {
+        let builder = reqwest::Client::builder()
+            .no_proxy()
+            .redirect(Policy::none())
+            .http1_only()
+            .connect_timeout(CONNECT_TIMEOUT)
+            .read_timeout(READ_TIMEOUT);
+        match &self.only_address {
+            Some((name, address)) => builder.resolve(name, *address),
+            None => builder,
+        }
+    }
 }
 
 fn build(http: reqwest::ClientBuilder) -> Result<reqwest::Client, Error> {

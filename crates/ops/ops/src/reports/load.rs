@@ -19,8 +19,8 @@ const CONNECT_POLL: Duration = Duration::from_millis(100);
 pub enum LoadError {
     #[error(
         "only an administrator may do this, and the password may be wrong or missing; pass --auth \
-         for the super user, or for a user whose role has the capability. The server's log has \
-         the exact reason"
+         for the super user, or for a user whose role has the capability. Without either, run it on \
+         the server's machine as root or as the server's user. The server's log has the exact reason"
     )]
     NotAdministrator,
     #[error(

@@ -20,7 +20,7 @@ use crate::{Event, Server, State};
 const ME: WatcherId = WatcherId(1);
 const TIMEOUT: Duration = Duration::from_secs(9);
 
-const CONNECTED: Input<'static, &str> = Input::Connected { sasl: None };
+const CONNECTED: Input<'static, &str> = Input::Connected(Logins { sasl: None, proof: None });
 
 /// A state machine with a simulated clock.
 struct World {
@@ -28,6 +28,8 @@ struct World {
     now: Instant,
     /// Creates the SASL exchange for each connection.
     sasl: fn() -> Option<Box<SaslClient>>,
+    /// The proof of the next connection.
+    proof: Option<(String, Vec<u8>)>,
 }
 
 impl World {
@@ -46,7 +48,7 @@ impl World {
         };
         change(&mut settings);
         let now = Instant::now();
-        World { machine: Machine::new(now, settings, 1), now, sasl: || None }
+        World { machine: Machine::new(now, settings, 1), now, sasl: || None, proof: None }
     }
 
     /// Runs the clock to the next timeout, which must come within `limit`.
@@ -90,7 +92,8 @@ impl World {
         self.wait(Duration::from_secs(2));
         let outputs = self.outputs();
         assert!(matches!(outputs[..], [.., Output::Connect { .. }]), "{outputs:?}");
-        self.machine.handle(self.now, Input::Connected { sasl: (self.sasl)() });
+        let logins = Logins { sasl: (self.sasl)(), proof: self.proof.take() };
+        self.machine.handle(self.now, Input::Connected(logins));
         let request = ConnectRequest::decode(&mut Reader::new(&self.sent()[0])).unwrap();
         let timeout_ms = TIMEOUT.as_millis() as i32;
         self.respond(ConnectResponse {
@@ -286,6 +289,17 @@ fn credentials_are_sent_on_every_connection() {
     let failed = Output::Reply("a", Err(ErrorCode::AuthFailed.code()));
     assert_eq!(world.outputs(), [Output::Disconnect, failed, Output::State(State::AuthFailed)]);
     assert!(world.machine.has_ended());
+}
+
+#[test]
+fn a_proof_is_sent_only_on_its_own_connection() {
+    let mut world = World::new(1);
+    world.proof = Some(("token".to_owned(), b"proof".to_vec()));
+    world.connect();
+    assert_eq!(world.operations(), [(xid::AUTH, OpCode::Auth)]);
+    world.cut();
+    world.connect();
+    assert_eq!(world.operations(), []);
 }
 
 #[test]

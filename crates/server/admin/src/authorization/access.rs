@@ -4,20 +4,22 @@ use std::io;
 use std::net::{IpAddr, SocketAddr, TcpStream};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 
 use admin_types::query::Query;
 use admin_types::report::Report;
+use admin_types::token;
 use axum::http::HeaderMap;
-use axum::http::request::Parts;
 use config::Config;
 use history::{Account, History};
 use peer::auth::{Outcome, Rules};
 use proto::{AclList, Id, path, perms};
 use rbac::{Capability, Login};
 use server::control::{
-    Attempt, Denial, Entrance, Grant, HttpCaller, Interface, MemberPort, Origin, PASSWORD_POLL,
-    Principal, Security, ServerHandle, TooManyAttempts, Verdict,
+    Attempt, Denial, Entrance, Grant, HttpCaller, MemberPort, PASSWORD_POLL, Principal, Security,
+    ServerHandle, TooManyAttempts, Verdict, token_id,
 };
 
 use super::credentials::{self, Credentials, CredentialsError};
@@ -37,11 +39,11 @@ const HASH_WAIT_MAX: Duration = Duration::from_secs(30);
 pub struct Access {
     server: Arc<ServerHandle>,
     connection: Connection,
+    is_endless: Arc<AtomicBool>,
     address: SocketAddr,
-    origin: Origin,
+    is_same_machine: bool,
     entrance: Entrance,
     security: Security,
-    interface: Interface,
     ids: Arc<[Id]>,
     digest: Option<Arc<[u8]>>,
     /// Why the caller was an administrator when the request began.
@@ -54,32 +56,29 @@ impl Access {
     pub(super) fn anonymous(
         server: Arc<ServerHandle>,
         caller: &Caller,
-        request: &Parts,
-        interface: Interface,
+        headers: &HeaderMap,
     ) -> Self {
-        let (address, origin) = credentials::locate(&server, caller, request);
-        let mut ids = Rules::initial_ids(address);
-        if origin == Origin::Proxy {
-            ids.push(Id::new("ip", rbac::PROXY_MARK));
-        }
+        let address = credentials::locate(&server, caller, headers);
         Access {
             server,
             connection: caller.connection.clone(),
+            is_endless: caller.is_endless.clone(),
             entrance: caller.entrance,
             security: caller.security,
             address: SocketAddr::new(address, caller.port),
-            origin,
-            interface,
-            ids: ids.into(),
+            is_same_machine: net::is_same_machine(caller.address, caller.own.ip()),
+            ids: Rules::initial_ids(address).into(),
             digest: None,
             grant: None,
         }
     }
 
-    /// Adds the identities of the certificate and of the `Authorization` header.
+    /// Adds the identities of the certificate, the token, a browser's session and the `Authorization` header.
     pub(super) fn sign_in(&mut self, caller: &Caller, headers: &HeaderMap) -> Result<(), Refusal> {
         let presented = credentials::presented_ids(&self.server, caller);
         self.add_ids(presented.as_deref().unwrap_or_default());
+        self.check_token(caller, headers)?;
+        self.check_browser(headers)?;
         match (credentials::from_headers(headers).map_err(Refusal::Credentials)?, presented) {
             (Credentials::Certificate, Err(why)) => {
                 Err(Refusal::Credentials(CredentialsError::Certificate(why.clone())))
@@ -95,6 +94,25 @@ impl Access {
                 Ok(())
             }
             _ => Ok(()),
+        }
+    }
+
+    fn check_browser(&mut self, headers: &HeaderMap) -> Result<(), Refusal> {
+        let Some(secret) = headers.get(credentials::BROWSER_HEADER) else { return Ok(()) };
+        let ids = self.server.browsers().ids(secret.to_str().unwrap_or_default(), Instant::now());
+        self.add_ids(&ids.ok_or(Refusal::Credentials(CredentialsError::BrowserSessionEnded))?);
+        Ok(())
+    }
+
+    fn check_token(&mut self, caller: &Caller, headers: &HeaderMap) -> Result<(), Refusal> {
+        let Some(shown) = headers.get(token::HEADER) else { return Ok(()) };
+        match self.server.check_token(shown.to_str().unwrap_or_default(), caller.own) {
+            token::Verdict::Right => {
+                self.add_ids(&[token_id()]);
+                Ok(())
+            }
+            token::Verdict::Outdated => Err(Refusal::OutdatedProof),
+            token::Verdict::Wrong => Err(Refusal::Credentials(CredentialsError::WrongToken)),
         }
     }
 
@@ -135,9 +153,7 @@ impl Access {
     }
 
     pub(super) fn note_grant(&mut self) {
-        self.grant = Capability::GRANTABLE
-            .into_iter()
-            .find_map(|capability| self.authorize(capability).ok());
+        self.grant = self.any_grant();
     }
 
     /// Requires the authentication that the server requires of clients.
@@ -145,48 +161,48 @@ impl Access {
         self.server.authenticate(self.principal())
     }
 
-    /// Decides by the present ACL of `/` whether the caller has a capability, and logs nothing.
+    /// Requires a login that the server can verify.
+    pub(crate) fn admit_to_nodes(&self) -> Result<(), Denial> {
+        self.server.admit_to_nodes(self.principal())
+    }
+
+    /// Decides whether the caller has a capability now, and logs nothing.
     pub(crate) fn authorize(&self, capability: Capability) -> Result<Grant, Denial> {
-        if !self.bypasses_admin_port(capability) {
-            return self.server.authorize(self.principal(), capability, self.interface);
+        if !self.bypasses_admin_port() {
+            return self.server.authorize(self.principal(), capability);
         }
         // A site may rely on its closed admin port. So everybody needs the authentication that clients
-        // need, and neither an address nor an ACL counts.
+        // need, and the ACL of `/` does not count.
         self.server.authenticate_client(self.principal())?;
-        let ids = Vec::from_iter(self.ids.iter().filter(|id| id.scheme() != "ip").cloned());
-        let login = Principal { ids: &ids, ..self.principal() };
-        match self.server.authorize(login, capability, self.interface) {
-            Ok(Grant::RootAcl | Grant::OwnMachine | Grant::OpenRoot)
-            | Err(Denial::NotLocal | Denial::OnlyNamed | Denial::OtherAccount) => {
-                let is_forwarded = self.entrance == Entrance::Member;
-                Err(if is_forwarded { Denial::AdminPortClosed } else { Denial::NotNamed })
+        match self.server.authorize(self.principal(), capability)? {
+            Grant::RootAcl | Grant::OpenRoot if self.entrance == Entrance::Member => {
+                Err(Denial::AdminPortClosed)
             }
-            outcome => outcome,
+            Grant::RootAcl | Grant::OpenRoot => Err(Denial::NotAdministrator),
+            grant => Ok(grant),
         }
     }
 
     /// A forwarded caller has come to the sender's admin port. It bypasses this server's if that is
-    /// closed to callers from such a place. The other accounts of the sender's machine may only observe
-    /// through a port on loopback: this server can have data that the sender lacks.
-    fn bypasses_admin_port(&self, capability: Capability) -> bool {
+    /// closed to other machines.
+    fn bypasses_admin_port(&self) -> bool {
         match self.entrance {
             Entrance::HttpPort => false,
             Entrance::ClientPort => true,
             Entrance::Member => {
-                let is_hidden = net::is_loopback(&self.config().admin.address);
-                let counts_as_local = match self.origin {
-                    Origin::ServerAccount => true,
-                    Origin::Local => capability == Capability::Observe,
-                    Origin::Remote | Origin::Proxy => false,
-                };
-                self.admin_port() == 0 || is_hidden && !counts_as_local
+                self.admin_port() == 0 || net::is_loopback(&self.config().admin.address)
             }
         }
     }
 
+    /// Why the caller is an administrator now, if it has any capability.
+    fn any_grant(&self) -> Option<Grant> {
+        Capability::GRANTABLE.into_iter().find_map(|capability| self.authorize(capability).ok())
+    }
+
     /// Refuses a caller who has no capability at all.
-    pub(super) fn require_administrator(&self) -> Result<(), Refusal> {
-        if self.grant.is_none() {
+    pub(crate) fn require_administrator(&self) -> Result<(), Refusal> {
+        if self.any_grant().is_none() {
             self.authorize(Capability::Observe)?;
         }
         Ok(())
@@ -197,23 +213,21 @@ impl Access {
     }
 
     pub(crate) fn caller(&self) -> HttpCaller {
-        HttpCaller {
-            address: self.address,
-            origin: self.origin,
-            ids: self.ids.clone(),
-            security: self.security,
-        }
+        HttpCaller { address: self.address, ids: self.ids.clone(), security: self.security }
     }
 
-    /// Whether a restore by this caller may bring other users, roles and limits.
-    pub(crate) fn may_restore_administration(&self) -> bool {
-        let access = Access { interface: Interface::Oxkeeper, ..self.clone() };
-        access.authorize(Capability::Administer).is_ok()
-            || access.authorize(Capability::Restore) == Ok(Grant::Role)
+    /// Whether both ends of the connection are on this machine, which gives no right.
+    pub(crate) fn is_same_machine(&self) -> bool {
+        self.is_same_machine
+    }
+
+    /// Lets the response end as soon as the caller has closed its sending side.
+    pub(crate) fn end_with_input(&self) {
+        self.is_endless.store(true, Relaxed);
     }
 
     fn principal(&self) -> Principal<'_> {
-        Principal { ids: &self.ids, address: self.address(), origin: self.origin }
+        Principal { ids: &self.ids, address: self.address() }
     }
 
     pub(crate) fn attempt(&self, capability: Capability, operation: &'static str) -> Attempt<'_> {
@@ -242,7 +256,7 @@ impl Access {
 impl Access {
     /// Whether a connection that `other` has opened can stand for this caller.
     pub fn is_same_caller(&self, other: &Access) -> bool {
-        self.ids == other.ids && self.origin == other.origin
+        self.ids == other.ids
     }
 
     /// The caller's IP address.

@@ -3,12 +3,12 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use axum::http::header::{AUTHORIZATION, CONNECTION, HOST};
-use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, Version};
+use admin_types::token;
+use axum::http::HeaderMap;
+use axum::http::header::AUTHORIZATION;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use proto::Id;
-use server::control::{Entrance, Origin, ServerHandle};
+use server::control::{Entrance, ServerHandle};
 use tls::Use;
 use tls::rustls::pki_types::UnixTime;
 
@@ -17,19 +17,8 @@ use crate::context::Caller;
 /// The size limit of credentials: far more than any real ones, and far less than a request to the
 /// leader may carry.
 const CREDENTIALS_MAX_BYTES: usize = 4096;
-/// The beginnings of the headers that proxies add.
-const PROXY_HEADERS: [&str; 10] = [
-    "forwarded",
-    "via",
-    "x-forwarded",
-    "x-original-",
-    "x-real-ip",
-    "x-client-ip",
-    "x-cluster-client-ip",
-    "x-envoy-",
-    "true-client-ip",
-    "cf-connecting-ip",
-];
+/// Has the secret of a browser that a link has signed in. A password may add to its identities.
+pub(super) const BROWSER_HEADER: &str = "Oxkeeper-Session";
 
 /// The content of an `Authorization` header.
 pub(super) enum Credentials {
@@ -53,6 +42,13 @@ pub(crate) enum CredentialsError {
     DigestDisabled,
     #[error("the password is wrong or has expired")]
     WrongPassword,
+    #[error(
+        "the token is not this server's, or its proof was made for another address. Send the present \
+         content of oxkeeper.token, or name the server's own port and not a proxy"
+    )]
+    WrongToken,
+    #[error("this browser's session has ended; `oxkeeper console` prints a new link")]
+    BrowserSessionEnded,
 }
 
 /// Why a caller's certificate gives it no identity.
@@ -75,7 +71,9 @@ pub(crate) enum CertificateError {
 }
 
 pub(crate) fn has_credentials(headers: &HeaderMap) -> bool {
-    headers.contains_key(AUTHORIZATION)
+    [AUTHORIZATION.as_str(), token::HEADER, BROWSER_HEADER]
+        .iter()
+        .any(|name| headers.contains_key(*name))
 }
 
 /// Parses the `Authorization` header.
@@ -97,29 +95,14 @@ pub(super) fn from_headers(headers: &HeaderMap) -> Result<Credentials, Credentia
 }
 
 /// The caller's address, which is that in `X-Forwarded-For` if the header is trusted.
-pub(super) fn locate(server: &ServerHandle, caller: &Caller, request: &Parts) -> (IpAddr, Origin) {
-    let is_trusted =
-        server.config().admin.use_x_forwarded_for && caller.entrance == Entrance::HttpPort;
-    // The proxy appends the address that it saw; the caller may have written the earlier ones.
-    let header =
-        request.headers.get_all("x-forwarded-for").iter().next_back().filter(|_| is_trusted);
-    let last = header.and_then(|list| list.to_str().ok()?.rsplit(',').next()?.trim().parse().ok());
-    match last {
-        Some(address) => (IpAddr::to_canonical(&address), Origin::Remote),
-        None if is_proxied(request) => (caller.address, Origin::Proxy),
-        None => (caller.address, caller.origin),
+pub(super) fn locate(server: &ServerHandle, caller: &Caller, headers: &HeaderMap) -> IpAddr {
+    if !server.config().admin.use_x_forwarded_for || caller.entrance != Entrance::HttpPort {
+        return caller.address;
     }
-}
-
-fn is_proxied(request: &Parts) -> bool {
-    let headers = &request.headers;
-    let is_proxys =
-        |name: &HeaderName| PROXY_HEADERS.iter().any(|prefix| name.as_str().starts_with(prefix));
-    // By default nginx adds no header, but says needlessly that it closes an HTTP/1.0 connection.
-    let is_nginx = request.version == Version::HTTP_10
-        && headers.contains_key(HOST)
-        && headers.get(CONNECTION).is_some_and(|value| value == "close");
-    is_nginx || headers.keys().any(is_proxys)
+    // The proxy appends the address that it saw; the caller may have written the earlier ones.
+    let header = headers.get_all("x-forwarded-for").iter().next_back();
+    let last = header.and_then(|list| list.to_str().ok()?.rsplit(',').next()?.trim().parse().ok());
+    last.map_or(caller.address, |address| IpAddr::to_canonical(&address))
 }
 
 /// The identities that the secure client port would give the caller's certificate, or why none.

@@ -11,14 +11,14 @@ use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use rbac::Capability;
-use server::control::{AccessLog, Attempt, Entrance, Interface, Outcome, Security};
+use server::control::{AccessLog, Attempt, Entrance, Outcome, Security};
 use tracing::error;
 
 use super::access::Access;
 use super::credentials::CredentialsError;
 use super::refusal::Refusal;
 use super::routes::{Declaration, Requirement};
-use crate::console::{self, browser};
+use crate::console::browser;
 use crate::context::{Admin, Caller};
 use crate::http::body::{with_check, with_guard};
 use crate::http::request_memory::count_response;
@@ -74,12 +74,10 @@ pub(crate) async fn guard(
             _ => next.run(request).await,
         }
     };
-    match pass(admin, Interface::Oxkeeper, requirement, is_change, request, handler).await {
+    match pass(admin, requirement, is_change, request, handler).await {
         Ok(response) => response,
-        // The API takes a caller without credentials for one that is known by its address.
         Err(refusal) => {
-            let is_identified =
-                has_credentials || console::is_api(path) || entrance == Some(Entrance::Member);
+            let is_identified = has_credentials || entrance == Some(Entrance::Member);
             refusal.into_error(is_identified).into_response()
         }
     }
@@ -98,7 +96,6 @@ fn undeclared(path: &str, mut allowed: Vec<&str>) -> Response {
 /// Runs `handler` if the caller meets the requirement. The request then has its [`Access`].
 pub(crate) async fn pass<F: Future<Output = Response>>(
     admin: &Admin,
-    interface: Interface,
     requirement: Requirement,
     is_change: bool,
     request: Request,
@@ -107,10 +104,10 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     let (mut head, body) = request.into_parts();
     let caller = head.extensions.remove::<Caller>().expect("the listener adds the caller");
     caller.connection.mark_used();
-    let mut access = Access::anonymous(admin.server.clone(), &caller, &head, interface);
+    let mut access = Access::anonymous(admin.server.clone(), &caller, &head.headers);
     let headers = &head.headers;
     let admitted = match caller.entrance {
-        _ if requirement == Requirement::Proof => Ok(()),
+        _ if requirement == Requirement::Discovery => Ok(()),
         Entrance::HttpPort => admit(&mut access, requirement, is_change, &caller, headers).await,
         Entrance::ClientPort | Entrance::Member => {
             admit_administrator(&mut access, is_change, &caller, headers).await
@@ -122,7 +119,7 @@ pub(crate) async fn pass<F: Future<Output = Response>>(
     let uri = head.uri.clone();
     let handle = async {
         let response = handler(Request::from_parts(head, body)).await;
-        let is_public = requirement == Requirement::Public;
+        let is_public = matches!(requirement, Requirement::Public | Requirement::Discovery);
         match is_public.then(|| admin.public_responses.try_acquire(&access)).flatten() {
             Some(slot) => response.map(|body| with_guard(body, slot)),
             None => count_response(&account, is_read, response).into_response(),
@@ -176,7 +173,9 @@ async fn admit_administrator(
         access.sign_in(caller, &HeaderMap::new())?;
         access.note_grant();
     } else {
-        admit(access, Requirement::Client, is_change, caller, headers).await?;
+        admit(access, Requirement::SignIn, is_change, caller, headers).await?;
+        browser::check_read(access.server(), headers).map_err(Refusal::Browser)?;
+        access.authenticate()?;
     }
     access.require_administrator()
 }
@@ -217,6 +216,7 @@ async fn admit(
     access.note_grant();
     match requirement {
         Requirement::Anyone | Requirement::SignIn => Ok(()),
+        Requirement::Client => Ok(access.admit_to_nodes()?),
         _ => Ok(access.authenticate()?),
     }
 }

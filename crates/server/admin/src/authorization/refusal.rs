@@ -20,6 +20,8 @@ pub(crate) enum Refusal {
          client certificate"
     )]
     NeedsTls,
+    #[error("the proof is of another token: the server has restarted. Try again")]
+    OutdatedProof,
     #[error(transparent)]
     Throttled(#[from] TooManyAttempts),
     #[error(transparent)]
@@ -31,6 +33,7 @@ pub(crate) enum Refusal {
 enum Code {
     BadOrigin,
     NotSignedIn,
+    SessionEnded,
     Limit,
     NoQuorum,
     Disabled,
@@ -42,6 +45,7 @@ impl Code {
         match self {
             Code::BadOrigin => "bad_origin",
             Code::NotSignedIn => "not_signed_in",
+            Code::SessionEnded => "session_ended",
             Code::Limit => "limit",
             Code::NoQuorum => "no_quorum",
             Code::Disabled => "disabled",
@@ -55,9 +59,14 @@ impl Refusal {
     fn status_and_code(&self, is_identified: bool) -> (StatusCode, Code) {
         match self {
             Refusal::Browser(error) => (error.status, Code::BadOrigin),
+            Refusal::Credentials(CredentialsError::BrowserSessionEnded) => {
+                (StatusCode::UNAUTHORIZED, Code::SessionEnded)
+            }
             Refusal::Credentials(_) => (StatusCode::UNAUTHORIZED, Code::NotSignedIn),
             Refusal::Throttled(_) => (StatusCode::TOO_MANY_REQUESTS, Code::Limit),
-            Refusal::Denied(Denial::Loading) => (StatusCode::SERVICE_UNAVAILABLE, Code::NoQuorum),
+            Refusal::Denied(Denial::Loading) | Refusal::OutdatedProof => {
+                (StatusCode::SERVICE_UNAVAILABLE, Code::NoQuorum)
+            }
             Refusal::Denied(Denial::Disabled { .. }) | Refusal::NeedsTls => {
                 (StatusCode::FORBIDDEN, Code::Disabled)
             }
@@ -69,7 +78,7 @@ impl Refusal {
         }
     }
 
-    pub(super) fn into_error(self, is_identified: bool) -> RouteError {
+    pub(crate) fn into_error(self, is_identified: bool) -> RouteError {
         let (status, code) = self.status_and_code(is_identified);
         let text = match (self, code) {
             (Refusal::Browser(error), _) => return error,

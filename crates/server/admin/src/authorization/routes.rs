@@ -11,15 +11,15 @@ use rbac::Capability;
 pub enum Requirement {
     /// The route is open, even where authentication is required. Credentials are ignored.
     Public,
-    /// No login, also on a client port. The handler checks a proof of access to the data directory.
-    Proof,
+    /// As `Public`, and also on a client port: a command asks it before it knows how to log in.
+    Discovery,
     /// The route is open, but usable credentials count: an administrator gets more memory.
     Anyone,
     /// The route is open, but credentials must be well-formed. It tells callers who they are.
     SignIn,
     /// The authentication that the server requires of clients, if any.
     Authenticated,
-    /// The authentication that the server requires of clients, and well-formed credentials. Node
+    /// The authentication that the server requires of clients, and a login that it can verify. Node
     /// ACLs then decide.
     Client,
     /// A capability, with the name of the operation in the log and the audit log.

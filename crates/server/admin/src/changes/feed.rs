@@ -71,6 +71,7 @@ pub(super) fn run(
 ) -> Result<(), RouteError> {
     let server = &**access.server();
     let account = &access.memory();
+    admit_to_values(access, options)?;
     shows_writers(access, options)?;
     let history = server.history();
     let recording = options.records_briefly.then(|| history.record_briefly());
@@ -131,6 +132,14 @@ pub(super) fn run(
         }
         result => result,
     }
+}
+
+/// A feed shows values that were replaced or deleted since, which only an administrator may read.
+fn admit_to_values(access: &Access, options: &Options) -> Result<(), RouteError> {
+    if !options.with_data {
+        return Ok(());
+    }
+    access.require_administrator().map_err(|refusal| refusal.into_error(true))
 }
 
 /// Whether the feed names the writer of each change. A caller who may not see the writers may not
@@ -319,6 +328,7 @@ impl Feed<'_> {
 
     fn send(&mut self, changes: &mut dyn Iterator<Item = &Change>) -> Result<(), RouteError> {
         self.begin()?;
+        admit_to_values(self.access, self.options)?;
         let with_writer = shows_writers(self.access, self.options)?;
         for change in changes {
             let nodes = match self.deletes.role_of(change) {

@@ -38,6 +38,11 @@ pub(super) fn require_enabled(server: &ServerHandle) -> Result<(), RouteError> {
     Ok(())
 }
 
+/// Whether a request asks for a feed without an end.
+pub(super) fn follows(uri: &Uri, headers: &HeaderMap) -> bool {
+    Options::parse(uri, headers).is_ok_and(|options| options.follows)
+}
+
 /// The feed for the console.
 pub(super) async fn get_for(
     admin: &Admin,
@@ -50,6 +55,9 @@ pub(super) async fn get_for(
 }
 
 async fn respond(admin: &Admin, access: &Access, options: Options) -> Response {
+    if options.follows {
+        access.end_with_input();
+    }
     let caller = access.clone();
     admin.feeds.respond(access, move |out| feed::run(&caller, &options, out)).await
 }

@@ -6,7 +6,6 @@ use axum::extract::{Request, State};
 use axum::http::header::{ALLOW, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use server::control::Interface;
 use tracing::debug;
 
 use super::execute::execute;
@@ -69,8 +68,7 @@ async fn run(admin: Arc<Admin>, name: &str, request: Request) -> Response {
     let has_credentials = credentials::has_credentials(request.headers());
     let is_change = !matches!(requirement, Requirement::Public | Requirement::Anyone);
     let execute = |request| execute(admin.clone(), command, request);
-    match gate::pass(&admin, Interface::JavaCommand, requirement, is_change, request, execute).await
-    {
+    match gate::pass(&admin, requirement, is_change, request, execute).await {
         Ok(response) => response,
         Err(Refusal::Browser(error)) => error.into_response(),
         Err(refusal) => {

@@ -41,7 +41,7 @@ pub(super) async fn execute(admin: Arc<Admin>, command: &Command, request: Reque
         Action::Post(handler) => {
             run_post(&admin, &access, name, handler, request.into_body()).await
         }
-        Action::Restore => restore::run(admin, &access, name, request.into_body()).await,
+        Action::Restore => restore::run(admin, name, request.into_body()).await,
     }
 }
 

@@ -14,7 +14,6 @@ use tracing::{info, warn};
 use super::json::{Fields, fields};
 use super::response::{answer, failed};
 use super::snapshot::check_last_zxid;
-use crate::authorization::access::Access;
 use crate::context::Admin;
 use crate::http::body::{Upload, feed};
 
@@ -27,7 +26,7 @@ const NOT_IN_ENSEMBLE: &str = "a running ensemble cannot be restored: stop all i
                                restore`, or put the snapshot into a new version-2 in dataDir as \
                                snapshot.<last_zxid in hex>; then start them";
 
-pub(super) async fn run(admin: Arc<Admin>, access: &Access, name: &str, body: Body) -> Response {
+pub(super) async fn run(admin: Arc<Admin>, name: &str, body: Body) -> Response {
     if let Err(refusal) = check_last_zxid(&admin, name) {
         return refusal;
     }
@@ -44,9 +43,8 @@ pub(super) async fn run(admin: Arc<Admin>, access: &Access, name: &str, body: Bo
     }
     let (to, chunks) = mpsc::channel(UPLOAD_CHUNKS);
     let restorer = admin.clone();
-    let is_administrator = access.may_restore_administration();
     let upload = Box::new(Upload::new(chunks));
-    let work = spawn_blocking(move || restorer.server.restore(upload, is_administrator));
+    let work = spawn_blocking(move || restorer.server.restore(upload));
     feed(body, to).await;
     match work.await.unwrap_or_else(|error| Err(RestoreError::Thread(io::Error::other(error)))) {
         Ok(zxid) => answer(StatusCode::OK, name, fields([("last_zxid", zxid.0.into())]), None),
@@ -54,13 +52,7 @@ pub(super) async fn run(admin: Arc<Admin>, access: &Access, name: &str, body: Bo
             warn!("Restore failed: {error}");
             info!("The data tree is unchanged");
             admin.server.count(AdminCounter::RestoreError);
-            match error {
-                RestoreError::NeedsAdministrator { .. } => {
-                    let hint = fields([("hint", error.to_string().into())]);
-                    answer(StatusCode::FORBIDDEN, name, hint, Some("Not authorized"))
-                }
-                _ => failed(name),
-            }
+            failed(name)
         }
     }
 }

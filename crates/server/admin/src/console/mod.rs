@@ -10,6 +10,7 @@ mod figures;
 mod guard;
 mod overview;
 mod sessions;
+pub(super) mod sign_in;
 
 use std::sync::Arc;
 
@@ -23,7 +24,7 @@ use rbac::Capability::Observe;
 pub(super) use self::guard::guard;
 pub(super) use self::overview::Overview;
 use super::authorization::access::Access;
-use super::authorization::routes::Requirement::{self, Client, SignIn};
+use super::authorization::routes::Requirement::{self, Client, Public, SignIn};
 use super::authorization::routes::Routes;
 use super::context::Admin;
 use super::http::route_error::RouteError;
@@ -37,6 +38,7 @@ pub(super) fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin
     // Commands at the root keep their index there.
     let has_free_root = !config.admin.command_url.trim_matches('/').is_empty();
     let mut routes = assets::routes(has_free_root)
+        .route("POST /console/sign-in", Public, sign_in::redeem)
         .route("GET /api/session", SignIn, sessions::own)
         .route("GET /api/client", Requirement::Capability(Observe, "session"), sessions::other)
         .route("GET /api/sessions", super::sessions::LIST, super::sessions::list)
@@ -73,5 +75,5 @@ async fn changes(
 }
 
 async fn unknown() -> RouteError {
-    RouteError::new(StatusCode::NOT_FOUND, "there is no such route; see docs/api.md")
+    RouteError::new(StatusCode::NOT_FOUND, "there is no such route; see docs/reference/api.md")
 }

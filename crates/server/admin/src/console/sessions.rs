@@ -27,7 +27,7 @@ pub(super) async fn own(
     let mode = config.admin.console.mode;
     let users = access.ids().iter().filter(|id| matches!(id.scheme(), "digest" | "x509"));
     let identities = users.map(|id| format!("{}:{}", id.scheme(), server.rules().user_name(id)));
-    let is_admitted = access.authenticate().is_ok();
+    let needs_login = access.admit_to_nodes().is_err_and(|denial| denial.is_unauthenticated());
     let is_administrator = access.authorize(Capability::Observe).is_ok();
     let capabilities = Capability::GRANTABLE
         .into_iter()
@@ -41,7 +41,7 @@ pub(super) async fn own(
         "version": server.version().name,
         "address": access.address().to_string(),
         "identities": identities.collect::<Vec<_>>(),
-        "sign_in_required": !is_admitted,
+        "sign_in_required": needs_login,
         "administrator": is_administrator,
         "open_root": is_administrator && server.is_root_open(),
         "may_transfer": has_actions && access.authorize(Capability::Operate).is_ok(),

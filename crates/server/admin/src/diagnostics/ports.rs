@@ -13,5 +13,7 @@ pub(crate) async fn get(
     Extension(access): Extension<Access>,
 ) -> String {
     let server = admin.server.clone();
-    admin.port_lists.run_blocking(&access, move || server.ports_line()).await.unwrap_or_default()
+    let is_same_machine = access.is_same_machine();
+    let line = move || server.ports_line(is_same_machine);
+    admin.port_lists.run_blocking(&access, line).await.unwrap_or_default()
 }

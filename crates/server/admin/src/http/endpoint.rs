@@ -2,22 +2,21 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use admin_types::routes::CLIENT_PORT_PREFIX;
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::HeaderValue;
-use axum::http::header::STRICT_TRANSPORT_SECURITY;
-use axum::middleware::{map_request, map_response};
+use axum::http::header::{STRICT_TRANSPORT_SECURITY, WWW_AUTHENTICATE};
+use axum::http::{HeaderValue, StatusCode};
+use axum::middleware::{Next, from_fn, map_request, map_response};
 use axum::response::Response;
 use axum::{Extension, Router};
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use server::control::{
-    AdminCounter, Entrance, Handover, Origin, Security, ServerHandle, descriptors_max,
-};
+use server::control::{AdminCounter, Entrance, Handover, Security, ServerHandle, descriptors_max};
 use server::memory_limit;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -25,6 +24,7 @@ use tracing::debug;
 
 use super::adopted::adopt;
 use super::connections::{Connection, Connections};
+use super::half_close::HalfClose;
 use super::read_timeout::ReadTimeout;
 use super::transport::{Stream, Transport};
 use super::write_timeout::WriteTimeout;
@@ -113,13 +113,15 @@ fn spawn_connection<F: Future<Output = ()> + Send + 'static>(
 
 impl Endpoint {
     async fn adopt(self, handover: Handover, connection: Connection) {
-        let Handover { entrance, caller, socket, tls, received } = handover;
+        let Handover { entrance, caller, socket, tls, received, permit: _permit } = handover;
+        let Ok(own) = socket.local_addr() else { return };
         // Each request gets the identity of its address anyway.
         let proved = caller.ids.iter().filter(|id| id.scheme() != "ip").cloned().collect();
         let caller = Caller {
             address: caller.address.ip().to_canonical(),
             port: caller.address.port(),
-            origin: caller.origin,
+            own,
+            is_endless: Arc::default(),
             entrance,
             security: caller.security,
             connection,
@@ -133,8 +135,7 @@ impl Endpoint {
     }
 
     async fn open(self, socket: TcpStream, caller: SocketAddr, connection: Connection) {
-        let own = socket.local_addr();
-        let origin = own.map_or(Origin::Remote, |own| Origin::of(caller, own));
+        let Ok(own) = socket.local_addr() else { return };
         // Without these options a stream is only slower, or an idle one outlives its client.
         let _ = socket.set_nodelay(true);
         let _ = rustix::net::sockopt::set_socket_keepalive(&socket, true);
@@ -143,7 +144,8 @@ impl Endpoint {
                 let caller = Caller {
                     address: caller.ip().to_canonical(),
                     port: caller.port(),
-                    origin,
+                    own,
+                    is_endless: Arc::default(),
                     entrance: Entrance::HttpPort,
                     security: Security::new(conn.is_secure, !conn.certificates.is_empty()),
                     connection,
@@ -167,7 +169,9 @@ impl Endpoint {
         let idle = u64::try_from(self.server.config().admin.idle_timeout_ms).ok();
         let idle = idle.filter(|idle_ms| *idle_ms > 0).map(Duration::from_millis);
         let Caller { address, entrance, security, .. } = caller;
-        let begin_request = move |mut request: Request| async move {
+        let stream = HalfClose::new(stream, caller.is_endless.clone());
+        let begin_request = move |Extension(caller): Extension<Caller>, mut request: Request| async move {
+            caller.is_endless.store(false, Relaxed);
             // One request a round, so that a connection that pipelines delays no other.
             tokio::task::yield_now().await;
             remove_prefixes(&mut request, entrance);
@@ -175,7 +179,8 @@ impl Endpoint {
         };
         // A layer of the router itself would copy every route for each connection.
         let router = Router::new().fallback_service(self.router);
-        let mut router = router.layer(map_request(begin_request)).layer(Extension(caller));
+        let router = router.layer(from_fn(challenge)).layer(map_request(begin_request));
+        let mut router = router.layer(Extension(caller));
         match (&self.transport, security != Security::Plain) {
             (Transport::Secure(_) | Transport::Either(_), true) => {
                 router = router.layer(map_response(add_hsts))
@@ -187,6 +192,7 @@ impl Endpoint {
         }
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new()).header_read_timeout(idle).max_buf_size(BUFFER_MAX_BYTES);
+        http.half_close(true);
         let service = TowerToHyperService::new(router);
         let stream = TokioIo::new(WriteTimeout::new(stream, WRITE_TIMEOUT));
         if let Err(error) = http.serve_connection(stream, service).await {
@@ -212,6 +218,21 @@ fn remove_prefixes(request: &mut Request, entrance: Entrance) {
     {
         *request.uri_mut() = uri;
     }
+}
+
+/// Adds the challenge that a 401 must have: some clients send their password only after it. The console
+/// gets one that does not make the browser open its own dialog.
+async fn challenge(request: Request, next: Next) -> Response {
+    let challenge = if request.headers().contains_key("x-requested-with") {
+        r#"Bearer realm="Oxkeeper""#
+    } else {
+        r#"Basic realm="Oxkeeper", charset="UTF-8""#
+    };
+    let mut response = next.run(request).await;
+    if response.status() == StatusCode::UNAUTHORIZED {
+        response.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
+    }
+    response
 }
 
 /// Adds Java's HSTS header, valid for one day.

@@ -4,6 +4,7 @@ pub(super) mod adopted;
 pub(super) mod body;
 pub(super) mod connections;
 pub(super) mod endpoint;
+pub(super) mod half_close;
 pub(super) mod listen;
 mod ports;
 mod read_timeout;

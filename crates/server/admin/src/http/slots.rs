@@ -144,8 +144,8 @@ mod tests {
             .map(|(host, grant)| take_all(&slots, holder(host, grant)));
         assert_eq!(held.each_ref().map(Vec::len), [4, 4, 0, 2]);
         drop(held);
-        let held = [Grant::OwnMachine, Grant::SuperUser]
-            .map(|grant| take_all(&slots, holder(1, Some(grant))));
+        let held =
+            [Grant::Token, Grant::SuperUser].map(|grant| take_all(&slots, holder(1, Some(grant))));
         assert_eq!(held.each_ref().map(Vec::len), [8, 2]);
         assert_eq!(slots.by_holder.lock().unwrap().len(), 2);
     }

@@ -96,6 +96,9 @@ pub(crate) async fn relay(
     // The gate has applied the other switches of this server.
     if head.uri.path() == "/changes" {
         crate::changes::require_enabled(&admin.server)?;
+        if crate::changes::follows(&head.uri, &head.headers) {
+            access.end_with_input();
+        }
     }
     let slot = admin.forwards.try_acquire(&access).ok_or_else(|| {
         let text = "the limit of requests to other members is reached; retry later";

@@ -5,8 +5,8 @@ use thiserror::Error;
 
 const SUPER_USER: &str = "authenticate as the super user \
                           (DigestAuthenticationProvider.superDigest or ZOO_SUPER_PASSWORD)";
-const ADMINISTRATOR: &str =
-    "log in as an administrator (`oxkeeper access init NAME` on a server's machine creates one)";
+const ADMINISTRATOR: &str = "on a server's host, run `oxkeeper` as root or as the server's account; \
+    elsewhere, log in as an administrator (`oxkeeper access init NAME` on such a host creates one)";
 
 /// A refusal. Its text says how to become an administrator.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -18,27 +18,18 @@ pub enum Denial {
     #[error("oxkeeper.admin.superUserOnly is set; {SUPER_USER}")]
     SuperUserOnly,
     #[error(
-        "/ is open to all, so only a caller on the server's own machine is an administrator. Run \
-         it there without a proxy, {ADMINISTRATOR}, or {SUPER_USER}"
+        "nodes are served over HTTP only after a login that this server can verify, unless \
+         oxkeeper.admin.openData=true; `oxkeeper console` signs a browser in. For the commands: \
+         {ADMINISTRATOR}"
     )]
-    NotLocal,
-    #[error(
-        "this account of the server's machine may not do that. On Linux, run it as root or as \
-         the server's user; or {ADMINISTRATOR}, or {SUPER_USER}"
-    )]
-    OtherAccount,
+    LoginRequired,
     #[error("this needs an administrator: {ADMINISTRATOR}, or {SUPER_USER}")]
-    NotNamed,
+    NotAdministrator,
     #[error(
         "this member's admin port is closed to you (admin.enableServer, admin.serverAddress), so \
          only a login counts: {ADMINISTRATOR}, or {SUPER_USER}"
     )]
     AdminPortClosed,
-    #[error(
-        "the ACL of / names you, but any client may have set it; {SUPER_USER}. If only \
-         administrators can change that ACL, oxkeeper.admin.openRoot=true makes the server trust it"
-    )]
-    OnlyNamed,
     #[error(
         "access control is enabled, and this needs {}; log in as a user whose roles have that, \
          with its password or its certificate, or {SUPER_USER}",
@@ -47,7 +38,7 @@ pub enum Denial {
     NoRole(Capability),
     #[error("the password is wrong; correct it, or {SUPER_USER}")]
     WrongPassword,
-    #[error("the server is loading its data, so the ACL of / is unknown; retry, or {SUPER_USER}")]
+    #[error("the server is loading its data, so its users are unknown; retry, or {SUPER_USER}")]
     Loading,
     #[error("it is disabled on this server; set {setting}=true")]
     Disabled { setting: &'static str },
@@ -61,8 +52,11 @@ fn needed(capability: Capability) -> String {
 }
 
 impl Denial {
-    /// Whether the caller lacks a login that the server requires of all clients.
+    /// Whether the caller lacks a login, and not a right.
     pub fn is_unauthenticated(&self) -> bool {
-        matches!(self, Denial::SchemeRequired { .. } | Denial::CertificateRequired)
+        matches!(
+            self,
+            Denial::SchemeRequired { .. } | Denial::CertificateRequired | Denial::LoginRequired
+        )
     }
 }

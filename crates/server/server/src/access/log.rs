@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use admin_types::token;
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
 use peer::auth::Rules;
@@ -13,7 +14,7 @@ use tracing::{info, warn};
 
 use super::Capability;
 use super::differences::Difference;
-use super::policy::Grant;
+use super::policy::{Grant, holds_token};
 use super::principal::Principal;
 use crate::observe::audit::{self, Entry, Outcome};
 use crate::observe::events::{EventType, Events, Level};
@@ -93,10 +94,7 @@ impl AccessLog {
         // Reading the list of refusals needs `Administer`, and must not add to that list.
         let is_dry_run =
             access.is_active() && !access.is_enabled() && capability != Capability::Administer;
-        if is_dry_run
-            && !caller.is_super_user()
-            && !caller.has_role_with(capability, &access.table())
-        {
+        if is_dry_run && self.lacks_role(caller, capability) {
             self.rules.record_refusal(caller.ids, capability.name(), None);
         }
     }
@@ -157,11 +155,7 @@ impl AccessLog {
         let access = &self.rules.access;
         let Attempt { caller, capability, .. } = attempt;
         // On the client port, commands also ask for things that they can do without.
-        if access.is_enabled()
-            && attempt.session.is_none()
-            && !caller.is_super_user()
-            && !caller.has_role_with(capability, &access.table())
-        {
+        if access.is_enabled() && attempt.session.is_none() && self.lacks_role(caller, capability) {
             self.rules.record_refusal(caller.ids, capability.name(), None);
         }
         let reason = String::from_iter(reason.to_string().chars().take(REASON_MAX_CHARS));
@@ -182,10 +176,18 @@ impl AccessLog {
         Entry { session, user: Some(&user), ip, operation, znode, ..Entry::default() }.log(outcome);
     }
 
+    /// Whether the caller needs a role for the capability under access control, and has none.
+    fn lacks_role(&self, caller: Principal<'_>, capability: Capability) -> bool {
+        !caller.is_super_user()
+            && !holds_token(&self.rules, caller)
+            && !self.rules.access.table().has_capability(caller.ids, capability)
+    }
+
     fn describe(&self, attempt: Attempt<'_>) -> String {
         let Attempt { caller, capability, operation, .. } = attempt;
-        let is_user =
-            |id: &&Id| !matches!(id.scheme(), "ip" | "super") && !audit::repeats_digest(id);
+        let is_user = |id: &&Id| {
+            !matches!(id.scheme(), "ip" | "super" | token::SCHEME) && !audit::repeats_digest(id)
+        };
         let name = |id: &Id| format!("{}:{}", id.scheme(), self.rules.user_name(id));
         let users = Vec::from_iter(caller.ids.iter().filter(is_user).map(name)).join(",");
         let user =

@@ -183,14 +183,13 @@ mod tests {
     use std::net::Ipv4Addr;
 
     use super::*;
-    use crate::access::Origin;
 
     const GUESSER: Principal<'_> = caller(0xc000_0202);
     const OTHER: Principal<'_> = caller(0xc000_0203);
 
     const fn caller(address: u32) -> Principal<'static> {
         let address = IpAddr::V4(Ipv4Addr::from_bits(address));
-        Principal { ids: &[], address, origin: Origin::Remote }
+        Principal { ids: &[], address }
     }
 
     /// When each of these guesses, all sent at time 0, is answered, in ms.
@@ -206,9 +205,7 @@ mod tests {
         assert_eq!(answered[..9], [0, 0, 0, 0, 125, 375, 875, 1875, 2875]);
         assert_eq!((answered.len(), answered.last()), (16, Some(&9875)));
         assert_eq!(throttle.attempt(GUESSER, "super:right", true, 0), Err(TooManyAttempts));
-        for other in [OTHER, Principal { origin: Origin::Proxy, ..GUESSER }] {
-            assert_eq!(throttle.attempt(other, "super:right", true, 0), Ok(0));
-        }
+        assert_eq!(throttle.attempt(OTHER, "super:right", true, 0), Ok(0));
         assert_eq!(throttle.sasl_delay_us(GUESSER, 0), DELAY_MAX_US);
     }
 

@@ -1,22 +1,20 @@
 //! The rule that decides who has a capability.
 //!
-//! Invariant: nothing that an ordinary client can write through an Oxkeeper server gives it more
-//! rights than Java would. Any client may have written the ACL of `/`, so by itself that ACL opens
-//! only Java's admin commands.
+//! Invariant: a right is given only for a secret or a key. An address, an account, a header and the
+//! ACL of `/` give none, unless the operator has asked for Java's rule.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use config::Config;
-use peer::auth::{Rules, stored_user_id};
+use peer::auth::Rules;
 use proto::{AclList, Id};
 use tls::{ClientAuth, Family};
 use tracing::warn;
 
 use super::Capability;
 use super::denial::Denial;
-use super::principal::{Origin, Principal};
-use super::root_acl::{RootAcl, has_all_permissions};
+use super::open_root::OpenRoot;
+use super::principal::Principal;
 use crate::settings::has_super_user;
 
 const SUPER_USER_ONLY: &str = "oxkeeper.admin.superUserOnly";
@@ -27,8 +25,10 @@ const OPEN_ROOT: &str = "oxkeeper.admin.openRoot";
 pub enum Grant {
     SuperUser,
     Role,
+    Token,
+    /// With `openRoot`: the ACL of `/` names the caller.
     RootAcl,
-    OwnMachine,
+    /// With `openRoot`: the ACL of `/` admits everybody.
     OpenRoot,
 }
 
@@ -37,36 +37,24 @@ impl fmt::Display for Grant {
         f.write_str(match self {
             Grant::SuperUser => "the super user",
             Grant::Role => "by a role",
+            Grant::Token => "by the server's token",
             Grant::RootAcl => "named in the ACL of /",
-            Grant::OwnMachine => "on the server's own machine",
             Grant::OpenRoot => "admitted by oxkeeper.admin.openRoot",
         })
     }
 }
 
-/// Where a capability is used.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Interface {
-    /// An admin command that Java has too, and gives to whoever has all permissions on `/`.
-    JavaCommand,
-    /// A route or a znode that only Oxkeeper has.
-    Oxkeeper,
-}
-
 /// The settings that decide capabilities, fixed at start.
 #[derive(Debug, Default)]
 pub(crate) struct Policy {
-    /// The server's rules without `skipACL`, under which every identity would count as named.
     rules: Rules,
-    skips_acls: bool,
     is_super_user_only: bool,
-    trusts_open_root: bool,
+    open_root: Option<OpenRoot>,
+    is_data_open: bool,
     /// There is only a secure client port, and it requires a certificate.
     requires_certificate: bool,
     is_backup_disabled: bool,
     is_restore_disabled: bool,
-    /// The last ACL of `/`, analyzed. It is cached, because any client may have made that ACL long.
-    root: Mutex<Option<Arc<RootAcl>>>,
 }
 
 impl Policy {
@@ -74,16 +62,15 @@ impl Policy {
         warn_of_switches(config);
         let client_tls = || tls::Settings::read(Family::Clients, |name| config.tls_setting(name));
         Policy {
-            rules: Rules { skip_acl: false, ..rules.clone() },
-            skips_acls: rules.skip_acl,
+            rules: rules.clone(),
             is_super_user_only: config.admin.super_user_only,
-            trusts_open_root: config.admin.open_root,
+            open_root: config.admin.open_root.then(|| OpenRoot::new(rules)),
+            is_data_open: config.admin.open_data,
             requires_certificate: config.listeners.plain.is_none()
                 && config.listeners.secure.is_some()
                 && client_tls().map_or(true, |tls| tls.client_auth == ClientAuth::Need),
             is_backup_disabled: !config.admin.snapshot_enabled,
             is_restore_disabled: !config.admin.restore_enabled,
-            root: Mutex::default(),
         }
     }
 
@@ -93,22 +80,9 @@ impl Policy {
         &self,
         caller: Principal<'_>,
         capability: Capability,
-        interface: Interface,
         root: Option<&AclList>,
     ) -> Result<Grant, Denial> {
-        let has_wrong_password = || {
-            let digest = caller.ids.iter().rfind(|id| id.scheme() == "digest");
-            digest.and_then(|id| self.is_right_password(id.text(), caller.ids, root)) == Some(false)
-                || self.rules.has_outdated_login(caller.ids)
-        };
-        let grant = match self.administrator(caller, capability, interface, root) {
-            outcome if self.rules.access.is_enabled() => outcome,
-            Err(Denial::Loading) => Err(Denial::Loading),
-            Ok(grant) if self.trusts_open_root => Ok(grant),
-            // A password that seems to work here would fail from any other machine.
-            Ok(Grant::OwnMachine) | Err(_) if has_wrong_password() => Err(Denial::WrongPassword),
-            outcome => outcome,
-        }?;
+        let grant = self.administrator(caller, capability, root)?;
         match capability {
             Capability::Backup if self.is_backup_disabled => {
                 Err(Denial::Disabled { setting: "admin.snapshot.enabled" })
@@ -124,52 +98,63 @@ impl Policy {
         &self,
         caller: Principal<'_>,
         capability: Capability,
-        interface: Interface,
         root: Option<&AclList>,
     ) -> Result<Grant, Denial> {
         if caller.is_super_user() {
             return Ok(Grant::SuperUser);
         }
         self.authenticate(caller)?;
-        let has_role = caller.is_given(capability, &self.rules.access.table());
-        // Nothing else counts: anybody may have named itself in the ACL of an open root.
-        if self.rules.access.is_enabled() {
-            return has_role.then_some(Grant::Role).ok_or(Denial::NoRole(capability));
+        let has_access_control = self.rules.access.is_enabled();
+        if has_access_control || !self.is_super_user_only {
+            if holds_token(&self.rules, caller) {
+                return Ok(Grant::Token);
+            }
+            let has_role = self.rules.access.table().gives_capability(caller.ids, capability);
+            if has_role && self.trusts_users() {
+                return Ok(Grant::Role);
+            }
         }
-        if self.is_super_user_only {
-            return Err(Denial::SuperUserOnly);
+        if has_access_control {
+            return Err(Denial::NoRole(capability));
         }
-        if has_role && self.trusts_users() {
-            return Ok(Grant::Role);
+        if !self.is_super_user_only {
+            let acl = root.ok_or(Denial::Loading)?;
+            if let Some(grant) =
+                self.open_root.as_ref().and_then(|rule| rule.grant(acl, caller.ids))
+            {
+                return Ok(grant);
+            }
         }
-        let root = self.root_acl(root.ok_or(Denial::Loading)?);
-        let is_named = caller.own_ids().any(|id| root.names(&self.rules, id));
-        let is_local = caller.origin.is_local() && !self.requires_authentication();
-        // An application that merely shares the machine may change no more than Java would let it.
-        let exceeds_java = interface != Interface::JavaCommand
-            && matches!(capability, Capability::Operate | Capability::Administer);
-        let is_trusted = is_local && (!exceeds_java || caller.origin == Origin::ServerAccount);
-        if is_named && (is_trusted || self.trusts_open_root || interface == Interface::JavaCommand)
-        {
-            return Ok(Grant::RootAcl);
-        }
-        let is_open = root.is_open || self.skips_acls;
-        if is_open && is_trusted {
-            return Ok(Grant::OwnMachine);
-        }
-        if self.trusts_open_root
-            && (self.skips_acls || has_all_permissions(&self.rules, &root.whole, caller.ids))
-        {
-            return Ok(Grant::OpenRoot);
-        }
-        if is_local && (is_named || is_open) {
-            Err(Denial::OtherAccount)
-        } else if is_named {
-            Err(Denial::OnlyNamed)
-        } else if is_open && !self.requires_authentication() {
-            Err(Denial::NotLocal)
+        Err(if self.has_wrong_password(caller, root) {
+            Denial::WrongPassword
+        } else if self.is_super_user_only {
+            Denial::SuperUserOnly
         } else {
-            Err(Denial::NotNamed)
+            Denial::NotAdministrator
+        })
+    }
+
+    /// Refuses nodes to a caller of the admin port who has no login that this server can verify. Any
+    /// digest is an identity, so the name of a digest user in an ACL is none.
+    pub(crate) fn admit_to_nodes(
+        &self,
+        caller: Principal<'_>,
+        root: Option<&AclList>,
+    ) -> Result<(), Denial> {
+        self.authenticate(caller)?;
+        let table = self.rules.access.table();
+        let is_stored_user = caller.ids.iter().any(|id| table.password_user(id).is_some());
+        if self.is_data_open
+            || caller.has_token()
+            || caller.has_scheme("x509")
+            || (is_stored_user && self.trusts_users())
+        {
+            return Ok(());
+        }
+        match self.administrator(caller, Capability::Observe, root) {
+            Ok(_) => Ok(()),
+            Err(Denial::Loading) => Err(Denial::Loading),
+            Err(_) => Err(Denial::LoginRequired),
         }
     }
 
@@ -181,6 +166,9 @@ impl Policy {
     /// Refuses a caller whom no client port would serve. HTTP has no SASL, so the password of the first
     /// administrator stands for it: a site chooses that by creating one.
     pub(crate) fn authenticate_client(&self, caller: Principal<'_>) -> Result<(), Denial> {
+        if caller.has_token() {
+            return Ok(());
+        }
         let stands_for_sasl = || {
             self.rules.enforced_schemes.iter().any(|scheme| scheme == "sasl")
                 && self.trusts_users()
@@ -190,7 +178,7 @@ impl Policy {
             let schemes = self.rules.enforced_schemes.join(" or ");
             return Err(Denial::SchemeRequired { schemes });
         }
-        if self.requires_certificate && !caller.ids.iter().any(|id| id.scheme() == "x509") {
+        if self.requires_certificate && !caller.has_scheme("x509") {
             return Err(Denial::CertificateRequired);
         }
         Ok(())
@@ -199,54 +187,54 @@ impl Policy {
     /// Whether stored users can be administrators. Until access control is enabled Java may lead,
     /// and with `skipACL` it lets any client rewrite them.
     fn trusts_users(&self) -> bool {
-        self.rules.access.is_enabled() || !self.skips_acls
-    }
-
-    fn requires_authentication(&self) -> bool {
-        self.requires_certificate || !self.rules.enforced_schemes.is_empty()
+        self.rules.access.is_enabled() || !self.rules.skip_acl
     }
 
     pub(crate) fn is_super_user_only(&self) -> bool {
         self.is_super_user_only
     }
 
-    /// Whether everybody has all permissions on `/`.
-    pub(crate) fn is_root_open(&self, root: &AclList) -> bool {
-        self.skips_acls || self.root_acl(root).is_open
+    /// Whether the ACL of `/` decides who is an administrator.
+    pub(crate) fn follows_root_acl(&self) -> bool {
+        self.open_root.is_some() && !self.is_super_user_only && !self.rules.access.is_enabled()
+    }
+
+    fn has_wrong_password(&self, caller: Principal<'_>, root: Option<&AclList>) -> bool {
+        let digest = caller.ids.iter().rfind(|id| id.scheme() == "digest");
+        digest.and_then(|id| self.is_right_password(id.text(), caller.ids, root)) == Some(false)
+            || self.rules.has_outdated_login(caller.ids)
     }
 
     /// Whether a `digest` id has the right password. `None` if its user is neither the super user
-    /// nor has ADMIN on `/`: any password is an identity then. `ids` tell whether it is the present
-    /// password of a stored user, whom that ACL names without a hash.
+    /// nor an administrator by the ACL of `/`: any password is an identity then.
     pub(crate) fn is_right_password(
         &self,
         digest: &str,
         ids: &[Id],
         root: Option<&AclList>,
     ) -> Option<bool> {
-        let root = root.map(|root| self.root_acl(root));
-        let super_digest = self.rules.digest.as_ref().and_then(|rule| rule.super_digest.as_deref());
-        let in_root = root.iter().flat_map(|root| root.digests());
-        let table = self.rules.access.table();
-        let name = digest.split(':').next();
-        let is_verified = ids.iter().any(|id| table.password_user(id) == name);
-        let stored = name.filter(|_| is_verified).map(stored_user_id);
-        let mut is_protected = false;
-        let mut is_right = false;
-        for (known, is_administrator) in
-            super_digest.map(|digest| (digest, true)).into_iter().chain(in_root)
-        {
-            is_protected |= is_administrator && known.split(':').next() == name;
-            is_right |= known == digest || Some(known) == stored.as_deref();
-        }
-        is_protected.then_some(is_right)
+        let of_super_user = super_digest_of(&self.rules, digest).map(|known| known == digest);
+        let in_root = || self.open_root.as_ref()?.is_right_password(root?, digest, ids);
+        // One name may have a password in both places, and either is right.
+        of_super_user.max(in_root())
     }
+}
 
-    fn root_acl(&self, acl: &AclList) -> Arc<RootAcl> {
-        let mut last = self.root.lock().unwrap_or_else(PoisonError::into_inner);
-        last.take_if(|last| last.whole != *acl);
-        last.get_or_insert_with(|| Arc::new(RootAcl::new(acl))).clone()
-    }
+/// Whether the token decides for this caller. The commands prove it unasked, so it does not count beside
+/// the password of a user whom the server knows: that caller wants to act as this user.
+pub(super) fn holds_token(rules: &Rules, caller: Principal<'_>) -> bool {
+    let is_known_user = |id: &Id| {
+        id.scheme() == "digest"
+            && (super_digest_of(rules, id.text()).is_some()
+                || rules.access.table().is_in_force(rules.user_name(id)))
+    };
+    caller.has_token() && !caller.ids.iter().any(is_known_user)
+}
+
+/// The super user's digest, if `digest` has that user's name.
+fn super_digest_of<'a>(rules: &'a Rules, digest: &str) -> Option<&'a str> {
+    let known = rules.digest.as_ref()?.super_digest.as_deref()?;
+    (known.split(':').next() == digest.split(':').next()).then_some(known)
 }
 
 /// Warns of values of `superUserOnly` and `openRoot` that are mistyped, useless or dangerous.
@@ -277,7 +265,6 @@ mod tests {
     use peer::auth::Digest;
     use proto::Acl;
 
-    use super::Origin::{Local, Proxy, Remote, ServerAccount};
     use super::*;
 
     const OPEN: &[&str] = &["31 world anyone"];
@@ -300,140 +287,99 @@ mod tests {
         .into()
     }
 
-    /// Decides about one of Java's admin commands.
-    fn check(
-        policy: &Policy,
-        root: &[&str],
-        ids: &[&str],
-        origin: Origin,
-    ) -> Result<Grant, Denial> {
-        check_at(Interface::JavaCommand, policy, root, ids, origin)
+    fn with_open_root(policy: Policy) -> Policy {
+        Policy { open_root: Some(OpenRoot::new(&policy.rules)), ..policy }
     }
 
-    fn check_at(
-        interface: Interface,
-        policy: &Policy,
-        root: &[&str],
-        ids: &[&str],
-        origin: Origin,
-    ) -> Result<Grant, Denial> {
-        let ids = Vec::from_iter(["ip 192.0.2.2"].iter().chain(ids).map(|text| id(text)));
-        let caller = Principal { ids: &ids, address: [192, 0, 2, 2].into(), origin };
-        policy.authorize(caller, Capability::Operate, interface, Some(&acl(root)))
+    fn as_caller<T>(ids: &[&str], ask: impl FnOnce(Principal<'_>) -> T) -> T {
+        let ids = Vec::from_iter(["ip 127.0.0.1"].iter().chain(ids).map(|text| id(text)));
+        ask(Principal { ids: &ids, address: [127, 0, 0, 1].into() })
+    }
+
+    fn check(policy: &Policy, root: &[&str], ids: &[&str]) -> Result<Grant, Denial> {
+        as_caller(ids, |caller| policy.authorize(caller, Capability::Backup, Some(&acl(root))))
     }
 
     #[test]
-    fn an_open_root_admits_only_the_own_machine_however_it_is_written() {
-        let split = ["3 world anyone", "28 world anyone", "1 digest other:x"];
-        for root in [OPEN, &[], &split, &["31 ip 0.0.0.0/0"], &["31 ip 10.0.0.0/+0"]] {
-            assert_eq!(check(&policy(), root, &[], Local), Ok(Grant::OwnMachine), "{root:?}");
-            for origin in [Remote, Proxy] {
-                let outcome = check(&policy(), root, &["digest made:up"], origin);
-                assert_eq!(outcome, Err(Denial::NotLocal), "{root:?}");
+    fn only_a_secret_makes_an_administrator() {
+        let mut skipping = policy();
+        skipping.rules.skip_acl = true;
+        for policy in [policy(), skipping] {
+            for root in [OPEN, &[], &["31 digest eve:x"], &["31 ip 127.0.0.1"]] {
+                let outcome = |ids| check(&policy, root, ids);
+                assert_eq!(outcome(&["digest eve:x"]), Err(Denial::NotAdministrator));
+                assert_eq!(outcome(&["token"]), Ok(Grant::Token));
+                assert_eq!(outcome(&["super"]), Ok(Grant::SuperUser));
             }
         }
     }
 
     #[test]
-    fn one_named_identity_needs_all_permissions_of_its_own() {
-        let root = [
-            "1 world anyone",
-            "30 digest bob:x",
-            "3 digest eve:x",
-            "28 digest eve:x",
-            "1 ip 192.0.2.2",
-        ];
-        assert_eq!(check(&policy(), &root, &["digest eve:x"], Proxy), Ok(Grant::RootAcl));
-        assert_eq!(check(&policy(), &root, &["digest bob:x"], Local), Err(Denial::NotNamed));
-        assert_eq!(check(&policy(), &root, &["digest eve:y"], Local), Err(Denial::WrongPassword));
-    }
-
-    #[test]
-    fn beyond_javas_commands_a_named_identity_needs_the_own_machine_or_the_setting() {
-        let outcome = |policy: &Policy, origin| {
-            check_at(Interface::Oxkeeper, policy, &["31 digest eve:x"], &["digest eve:x"], origin)
-        };
-        assert_eq!(outcome(&policy(), Remote), Err(Denial::OnlyNamed));
-        assert_eq!(outcome(&policy(), Proxy), Err(Denial::OnlyNamed));
-        assert_eq!(outcome(&policy(), ServerAccount), Ok(Grant::RootAcl));
-        let trusting = Policy { trusts_open_root: true, ..policy() };
-        assert_eq!(outcome(&trusting, Remote), Ok(Grant::RootAcl));
-        let mut enforcing = policy();
-        enforcing.rules.enforced_schemes = vec!["digest".into()];
-        assert_eq!(outcome(&enforcing, ServerAccount), Err(Denial::OnlyNamed));
-    }
-
-    #[test]
-    fn roles_members_and_limits_are_not_for_other_accounts_of_the_own_machine() {
-        let ids = [id("digest eve:x")];
-        for (root, grant) in [(OPEN, Grant::OwnMachine), (&["31 digest eve:x"], Grant::RootAcl)] {
-            let outcome = |origin, capability| {
-                let caller = Principal { ids: &ids, address: [127, 0, 0, 1].into(), origin };
-                policy().authorize(caller, capability, Interface::Oxkeeper, Some(&acl(root)))
-            };
-            for capability in [Capability::Administer, Capability::Operate] {
-                assert_eq!(outcome(Local, capability), Err(Denial::OtherAccount));
-                assert_eq!(outcome(ServerAccount, capability), Ok(grant));
-            }
+    fn with_open_root_one_identity_needs_all_permissions_of_its_own_to_be_named() {
+        let policy = with_open_root(policy());
+        let root = ["1 world anyone", "28 digest bob:x", "3 digest eve:x", "28 digest eve:x"];
+        assert_eq!(check(&policy, &root, &["digest eve:x"]), Ok(Grant::RootAcl));
+        assert_eq!(check(&policy, &root, &["digest bob:x"]), Err(Denial::NotAdministrator));
+        assert_eq!(check(&policy, &root, &["digest eve:y"]), Err(Denial::WrongPassword));
+        for root in [OPEN, &[], &["3 world anyone", "28 world anyone"], &["31 ip 0.0.0.0/0"]] {
+            assert_eq!(check(&policy, root, &[]), Ok(Grant::OpenRoot), "{root:?}");
         }
     }
 
     #[test]
-    fn a_wrong_password_is_refused_on_the_own_machine_too() {
-        let outcome = |id| check(&policy(), OPEN, &[id], Local);
+    fn the_token_does_not_cover_a_wrong_password() {
+        let outcome = |id| check(&policy(), OPEN, &["token", id]);
         assert_eq!(outcome("digest super:wrong"), Err(Denial::WrongPassword));
-        assert_eq!(outcome("digest app:any"), Ok(Grant::OwnMachine));
+        assert_eq!(outcome("digest app:any"), Ok(Grant::Token));
     }
 
     #[test]
-    fn the_address_of_a_proxy_names_nobody() {
-        let root = ["31 ip 192.0.2.0/24"];
-        assert_eq!(check(&policy(), &root, &[], Remote), Ok(Grant::RootAcl));
-        assert_eq!(check(&policy(), &root, &[], Proxy), Err(Denial::NotNamed));
-    }
-
-    #[test]
-    fn skipping_acls_makes_no_stranger_an_administrator() {
-        let policy = Policy { skips_acls: true, ..policy() };
-        let root = ["31 digest eve:x"];
-        assert_eq!(check(&policy, &root, &["digest made:up"], Remote), Err(Denial::NotLocal));
-        assert_eq!(check(&policy, &root, &["digest eve:x"], Remote), Ok(Grant::RootAcl));
-        assert_eq!(check(&policy, &root, &[], Local), Ok(Grant::OwnMachine));
-    }
-
-    #[test]
-    fn required_authentication_ends_the_privilege_of_the_own_machine() {
-        let mut digest = policy();
-        digest.rules.enforced_schemes = vec!["digest".into()];
-        assert!(check(&digest, OPEN, &[], Local).unwrap_err().is_unauthenticated());
-        assert_eq!(check(&digest, OPEN, &["digest made:up"], Local), Err(Denial::NotNamed));
-        let tls = Policy { requires_certificate: true, trusts_open_root: true, ..policy() };
-        assert_eq!(check(&tls, OPEN, &[], Local), Err(Denial::CertificateRequired));
-        assert_eq!(check(&tls, OPEN, &["super"], Proxy), Ok(Grant::SuperUser));
+    fn the_token_stands_for_required_authentication() {
+        let mut sasl = with_open_root(policy());
+        sasl.rules.enforced_schemes = vec!["sasl".into()];
+        let tls = Policy { requires_certificate: true, ..with_open_root(policy()) };
+        for policy in [sasl, tls] {
+            assert!(check(&policy, OPEN, &[]).unwrap_err().is_unauthenticated());
+            assert_eq!(check(&policy, OPEN, &["token"]), Ok(Grant::Token));
+        }
     }
 
     #[test]
     fn super_user_only_overrides_everything_else() {
-        let policy = Policy { is_super_user_only: true, trusts_open_root: true, ..policy() };
-        let root = ["31 world anyone", "31 digest eve:x"];
-        assert_eq!(check(&policy, &root, &["digest eve:x"], Local), Err(Denial::SuperUserOnly));
-        assert_eq!(check(&policy, &root, &["super"], Remote), Ok(Grant::SuperUser));
+        let policy = Policy { is_super_user_only: true, ..with_open_root(policy()) };
+        assert_eq!(check(&policy, OPEN, &["token"]), Err(Denial::SuperUserOnly));
+        assert_eq!(check(&policy, OPEN, &["super"]), Ok(Grant::SuperUser));
     }
 
     #[test]
     fn the_empty_tree_of_a_loading_server_admits_nobody() {
-        let caller = Principal { ids: &[], address: [127, 0, 0, 1].into(), origin: Local };
-        assert_eq!(
-            policy().authorize(caller, Capability::Observe, Interface::Oxkeeper, None),
-            Err(Denial::Loading)
-        );
+        let policy = with_open_root(policy());
+        let outcome = as_caller(&[], |caller| policy.authorize(caller, Capability::Observe, None));
+        assert_eq!(outcome, Err(Denial::Loading));
+    }
+
+    #[test]
+    fn nodes_need_a_login_that_can_be_verified_or_a_setting() {
+        let admit = |policy: &Policy, ids| {
+            as_caller(ids, |caller| policy.admit_to_nodes(caller, Some(&acl(OPEN))))
+        };
+        for ids in [&[][..], &["digest made:up"], &["user made:up"]] {
+            assert_eq!(admit(&policy(), ids), Err(Denial::LoginRequired));
+            assert_eq!(admit(&Policy { is_data_open: true, ..policy() }, ids), Ok(()));
+        }
+        for ids in [&["token"], &["super"], &["x509 CN=app"]] {
+            assert_eq!(admit(&policy(), ids), Ok(()));
+        }
     }
 
     #[test]
     fn a_password_is_wrong_only_for_a_known_user() {
         let root = acl(&["31 digest eve:old", "1 digest eve:new", "1 digest ev:reads"]);
         let ids = ["super:right", "super:wrong", "eve:old", "eve:new", "eve:wrong", "ev:any"];
-        let verdicts = ids.map(|id| policy().is_right_password(id, &[], Some(&root)));
-        assert_eq!(verdicts, [Some(true), Some(false), Some(true), Some(true), Some(false), None]);
+        let verdicts =
+            |policy: Policy| ids.map(|id| policy.is_right_password(id, &[], Some(&root)));
+        let by_root = [Some(true), Some(false), Some(true), Some(true), Some(false), None];
+        assert_eq!(verdicts(with_open_root(policy())), by_root);
+        assert_eq!(verdicts(policy()), [Some(true), Some(false), None, None, None, None]);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicI32, AtomicUsize};
-use std::sync::{OnceLock, mpsc};
+use std::sync::{Arc, OnceLock, mpsc};
 use std::{fmt, io};
 
 use mio::Poll;
@@ -35,7 +35,7 @@ pub(crate) struct Clients {
     next_reactor: AtomicUsize,
     pub(crate) four_letter: Mailbox<FourLetterRequest>,
     pub(crate) admin_server: OnceLock<HandoverSink>,
-    pub(crate) connections: ConnectionLimits,
+    pub(crate) connections: Arc<ConnectionLimits>,
     pub(crate) throttle: ConnectionThrottle,
     pub(crate) path_stats: Option<PathStats>,
     pub(super) tenant_limits: TenantLimits,
@@ -68,11 +68,11 @@ impl Clients {
             next_reactor: AtomicUsize::new(0),
             four_letter: Mailbox::default(),
             admin_server: OnceLock::new(),
-            connections: ConnectionLimits::new(
+            connections: Arc::new(ConnectionLimits::new(
                 listeners.max_client_cnxns,
                 listeners.max_cnxns,
                 descriptors_max(),
-            ),
+            )),
             throttle: ConnectionThrottle::new(config.connection_throttle.clone(), now_ms, seed),
             path_stats: config.path_stats.clone().map(PathStats::new),
             tenant_limits: TenantLimits::default(),

@@ -1,15 +1,17 @@
 //! What the server decides about a caller of the admin port: its password, its capabilities and its
 //! share of the memory. The client port uses the same policy and the same counts of wrong passwords.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
+use admin_types::token;
 use history::Account;
-use proto::{AclList, Id};
+use proto::{AclList, Id, perms};
 use rbac::{Capability, Login};
 use tree::NodeId;
 
 use super::ServerHandle;
-use crate::access::{AccessLog, Denial, Grant, Interface, Principal, TooManyAttempts, Verdict};
+use crate::access::{AccessLog, Browsers, Denial, Grant, Principal, TooManyAttempts, Verdict};
 use crate::memory::{self, Holder};
 use crate::status::State;
 
@@ -57,19 +59,37 @@ impl ServerHandle {
         self.shared.policy.authenticate_client(caller)
     }
 
-    /// Decides by the present ACL of `/` whether the caller has a capability. It logs nothing.
+    /// Requires a login that this server can verify, for a route that serves nodes.
+    pub fn admit_to_nodes(&self, caller: Principal<'_>) -> Result<(), Denial> {
+        self.shared.policy.admit_to_nodes(caller, self.root_acl().as_ref())
+    }
+
+    /// Decides whether the caller has a capability now. It logs nothing.
     pub fn authorize(
         &self,
         caller: Principal<'_>,
         capability: Capability,
-        interface: Interface,
     ) -> Result<Grant, Denial> {
-        self.shared.policy.authorize(caller, capability, interface, self.root_acl().as_ref())
+        self.shared.policy.authorize(caller, capability, self.root_acl().as_ref())
+    }
+
+    /// Checks a token or a proof of it, which has arrived on a socket with this local address.
+    pub fn check_token(&self, shown: &str, address: SocketAddr) -> token::Verdict {
+        self.shared.token.token.check(shown, address)
+    }
+
+    /// The links that sign browsers in, and their sessions.
+    pub fn browsers(&self) -> &Browsers {
+        &self.shared.browsers
     }
 
     /// Whether everybody has all permissions on `/`.
     pub fn is_root_open(&self) -> bool {
-        self.root_acl().is_some_and(|acl| self.shared.policy.is_root_open(&acl))
+        let is_open = |acl: AclList| {
+            let each = [perms::READ, perms::WRITE, perms::CREATE, perms::DELETE, perms::ADMIN];
+            each.into_iter().all(|permission| self.rules().acl_allows(&acl, permission, &[]))
+        };
+        self.root_acl().is_some_and(is_open)
     }
 
     /// Where each use and each refusal of a capability is recorded.
@@ -81,7 +101,7 @@ impl ServerHandle {
     /// the writes of clients, and not if everybody is one.
     pub fn memory_account(&self, caller: Principal<'_>, grant: Option<Grant>) -> Account {
         let holder = match grant {
-            Some(Grant::SuperUser | Grant::Role | Grant::RootAcl | Grant::OwnMachine) => {
+            Some(Grant::SuperUser | Grant::Role | Grant::Token | Grant::RootAcl) => {
                 Holder::Administrator
             }
             Some(Grant::OpenRoot) | None => Holder::Address(caller.source().network),

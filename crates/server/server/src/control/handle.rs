@@ -364,16 +364,12 @@ impl ServerHandle {
     }
 
     /// Replaces the tree of a standalone server with `snapshot`, and disconnects all clients.
-    pub fn restore(
-        &self,
-        snapshot: Box<dyn Read + Send>,
-        is_administrator: bool,
-    ) -> Result<Zxid, RestoreError> {
+    pub fn restore(&self, snapshot: Box<dyn Read + Send>) -> Result<Zxid, RestoreError> {
         let shared = &*self.shared;
         let core = &self.core;
         let io_threads = self.clients.io_threads();
         let snap_dir = self.snap_dir();
-        Restore { shared, core, snap_dir, io_threads, is_administrator }.run(snapshot, || {
+        Restore { shared, core, snap_dir, io_threads }.run(snapshot, || {
             self.clients.disconnect_all();
             // The replies come after the disconnect, which was sent first.
             drop(self.connections());

@@ -42,8 +42,8 @@ pub use crate::observe::metrics::{LearnerStats, Number, Sizes};
 
 // Callers, and what they may do.
 pub use crate::access::{
-    AccessLog, Attempt, Denial, Grant, Interface, Origin, PASSWORD_POLL, Principal, Source,
-    TooManyAttempts, Verdict, super_id,
+    AccessLog, Attempt, Browsers, Denial, Grant, PASSWORD_POLL, Principal, Source, TooManyAttempts,
+    Verdict, super_id, token_id,
 };
 pub use crate::clients::{Entrance, Handover, HandoverSink, HttpCaller, Security};
 pub use crate::observe::audit::Outcome;

@@ -48,7 +48,14 @@ fn hand_over(clients: &Clients, caller: &[u8], MemberStream { socket, tls }: Mem
     match HttpCaller::decode(caller) {
         Ok(caller) => {
             let entrance = Entrance::Member;
-            clients.hand_over(Handover { entrance, caller, socket, tls, received: Vec::new() });
+            clients.hand_over(Handover {
+                entrance,
+                caller,
+                socket,
+                tls,
+                received: Vec::new(),
+                permit: None,
+            });
         }
         Err(_) => {
             warn!("A member has forwarded a request with an unreadable caller; check its version")

@@ -46,7 +46,7 @@ impl FourLetterThread {
         }
         match word {
             Word::Srvr if request.argument == Some(i64::from_be_bytes(*net::Ports::ARGUMENT)) => {
-                self.server.ports_line()
+                self.server.ports_line(request.is_same_machine)
             }
             Word::Ruok => "imok".to_owned(),
             Word::Gtmk => self.server.trace_mask().to_string(),

@@ -1,7 +1,7 @@
 //! Limits the number of client connections, in total and for each address.
 
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
@@ -26,6 +26,19 @@ pub(crate) struct ConnectionLimits {
 struct Counts {
     all: u32,
     by_address: HashMap<IpAddr, u32, RandomState>,
+}
+
+/// One connection within the limits, until this is dropped.
+#[derive(Debug)]
+pub struct ConnectionPermit {
+    limits: Arc<ConnectionLimits>,
+    address: IpAddr,
+}
+
+impl Drop for ConnectionPermit {
+    fn drop(&mut self) {
+        self.limits.leave(self.address);
+    }
 }
 
 /// Why a connection is refused, with Java's message where it has one.
@@ -69,6 +82,12 @@ impl ConnectionLimits {
         *of_address += 1;
         counts.all += 1;
         Ok(())
+    }
+
+    /// As [`ConnectionLimits::enter`], for a connection that no I/O thread owns.
+    pub(crate) fn permit(self: &Arc<Self>, address: IpAddr) -> Result<ConnectionPermit, Refused> {
+        self.enter(address)?;
+        Ok(ConnectionPermit { limits: self.clone(), address })
     }
 
     /// Releases a connection of `address`.

@@ -8,4 +8,5 @@ pub(crate) mod tenants;
 
 pub(crate) use connection_throttle::ConnectionThrottle;
 pub(crate) use connections::ConnectionLimits;
+pub use connections::ConnectionPermit;
 pub(crate) use requests::{InFlight, RequestLimits, is_read};

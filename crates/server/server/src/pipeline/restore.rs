@@ -30,11 +30,6 @@ const STEP_NODES: usize = 4096;
 /// Why the tree was not replaced.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
-    #[error(
-        "the uploaded snapshot would change {path}, which needs an administrator; authenticate as \
-         the super user"
-    )]
-    NeedsAdministrator { path: &'static str },
     #[error("the server is being stopped")]
     Stopping,
     #[error("timed out waiting for outstanding requests; nothing was changed")]
@@ -72,8 +67,6 @@ pub(crate) struct Restore<'a> {
     pub(crate) core: &'a CoreHandle,
     pub(crate) snap_dir: &'a Path,
     pub(crate) io_threads: u16,
-    /// Whether the snapshot may bring other users, roles and limits.
-    pub(crate) is_administrator: bool,
 }
 
 impl Restore<'_> {
@@ -90,9 +83,6 @@ impl Restore<'_> {
         let shared = self.shared;
         let seed = getrandom::u64()?;
         let uploaded = read(shared, stream, seed)?;
-        if !self.is_administrator {
-            check_same_administration(&shared.tree(), &uploaded.tree)?;
-        }
         let zxid = uploaded.zxid;
         let nodes = uploaded.tree.node_count();
         shared.status.set_state(State::Starting);
@@ -149,21 +139,6 @@ impl Restore<'_> {
         shared.history.publish(peer.commit_state(&shared.tree()), std::iter::empty());
         Ok(zxid)
     }
-}
-
-/// Refuses a tree with other users, roles or tenant limits, which only an administrator may change.
-/// The stat counts too: as an ephemeral, such a node would soon be deleted.
-fn check_same_administration(served: &DataTree, uploaded: &DataTree) -> Result<(), RestoreError> {
-    for path in [rbac::NODE, admin_types::limits::NODE] {
-        let [old, new] = [served, uploaded].map(|tree| {
-            let node = tree.node(tree.find(path)?);
-            Some((node.acl(), node.data().bytes(), node.stat()))
-        });
-        if old != new {
-            return Err(RestoreError::NeedsAdministrator { path });
-        }
-    }
-    Ok(())
 }
 
 fn read(

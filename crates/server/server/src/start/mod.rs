@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 
+use admin_types::token::Token;
 use config::Config;
 use mio::Poll;
 use peer::Input;
@@ -20,6 +21,7 @@ use storage::vfs::{OsVfs, Vfs};
 pub use self::error::StartError;
 use self::pipeline::{Pipeline, PipelineBuilder};
 use self::system::{join, random_seed, spawn};
+use crate::access::TokenFile;
 use crate::clients::auth::sasl_config::ClientSasl;
 use crate::clients::tls::config::ClientTls;
 use crate::clients::{ClientPorts, Clients, IoMessage, IoThread};
@@ -58,6 +60,8 @@ pub struct Server {
     handle: Arc<ServerHandle>,
     is_binding: Option<Arc<AtomicBool>>,
     event_file: Arc<EventFile>,
+    /// It is removed before the lock is released, so never from under the next server.
+    _token_file: TokenFile,
     _lock: DirsLock,
 }
 
@@ -93,7 +97,9 @@ impl Server {
         let address = ports.plain();
         let secure_address = ports.secure();
         let seed = random_seed()?;
-        let shared = Arc::new(Shared::new(config, clock, rules, seed));
+        let token =
+            Token::generate().map_err(|source| StartError::System { what: "a token", source })?;
+        let shared = Arc::new(Shared::new(config, clock, rules, token, seed));
         let server_id = topology.as_ref().map_or(0, |topology| topology.me.0);
         let event_file =
             Arc::new(EventFile::load(&dirs.snap_dir(), server_id, shared.events.clone()));
@@ -120,6 +126,7 @@ impl Server {
         let four_letter = FourLetterThread::new(handle.clone());
         spawn("words", move || four_letter.run())?;
         let admin = Box::new(start_admin(&handle));
+        let token_file = shared.token.publish(handle.snap_dir());
         let io = spawn_io(&shared, &clients, &core, polls, ports, &failures)?;
 
         let dirs = dirs.deduplicated(&*vfs);
@@ -163,6 +170,7 @@ impl Server {
             handle,
             is_binding,
             event_file,
+            _token_file: token_file,
             _lock: lock,
         })
     }

@@ -72,7 +72,7 @@ impl RequestHandler<'_> {
 
     fn close_for_rights(&self, conn: &Conn, cause: &str) {
         // The admin port checks its callers with each request.
-        if conn.identities.http_origin().is_some() {
+        if conn.identities.is_http_caller() {
             return;
         }
         warn!(

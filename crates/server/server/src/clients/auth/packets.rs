@@ -1,5 +1,6 @@
 //! Handles auth packets, and rejects unauthenticated or unknown requests.
 
+use admin_types::token;
 use peer::auth::{IDS_MAX, Outcome};
 use proto::jute::Reader;
 use proto::{ErrorCode, Id, OpCode, Request, RequestHeader, Zxid};
@@ -7,7 +8,7 @@ use rbac::{Login, Mode};
 use tracing::{debug, error, warn};
 use tree::{DataTree, NodeId};
 
-use crate::access::{PASSWORD_POLL, Verdict};
+use crate::access::{PASSWORD_POLL, Verdict, token_id};
 use crate::clients::connection::close_cause::CloseCause;
 use crate::clients::connection::state::Conn;
 use crate::clients::requests::handler::{RequestHandler, Taken};
@@ -31,6 +32,7 @@ impl RequestHandler<'_> {
         let mut outcome = match &*scheme {
             // The TLS handshake has already authenticated the client.
             "x509" if conn.identities.has_scheme("x509") => Outcome::Accepted(Vec::new()),
+            token::SCHEME => self.check_token(conn, auth.unwrap_or_default()),
             scheme => self.shared.rules.authenticate(scheme, auth, conn.ip()),
         };
         let login = auth.filter(|_| scheme == "digest").and_then(Login::new);
@@ -63,7 +65,22 @@ impl RequestHandler<'_> {
                 warn!("Authentication failed for scheme: {scheme}, address {address}");
                 self.refuse(conn, xid, ErrorCode::AuthFailed)
             }
+            Outcome::Dropped if scheme == token::SCHEME => {
+                conn.lifecycle.close_after_flush();
+                Taken::Yes
+            }
             Outcome::Dropped => Taken::Close(CloseCause::WrongEnsemble),
+        }
+    }
+
+    /// Checks a proof of the server's token. After an outdated one the client is to connect again,
+    /// which it would not do after AUTHFAILED.
+    fn check_token(&self, conn: &Conn, proof: &[u8]) -> Outcome {
+        let Ok(own) = conn.socket.local_addr() else { return Outcome::Dropped };
+        match self.shared.token.token.check(&String::from_utf8_lossy(proof), own) {
+            token::Verdict::Right => Outcome::Accepted(vec![token_id()]),
+            token::Verdict::Outdated => Outcome::Dropped,
+            token::Verdict::Wrong => Outcome::Failed,
         }
     }
 
@@ -129,9 +146,8 @@ impl RequestHandler<'_> {
                         shared.passwords.attempt_of_user(caller, digest, is_right, now_us)
                     }
                     None => {
-                        // A stranger must not slow down a user by naming it in an open root's ACL.
-                        let root = Some(root).filter(|root| !shared.policy.is_root_open(root));
-                        let is_right = shared.policy.is_right_password(digest, login_ids, root)?;
+                        let is_right =
+                            shared.policy.is_right_password(digest, login_ids, Some(root))?;
                         shared.passwords.attempt(caller, digest, is_right, now_us)
                     }
                 };

@@ -21,7 +21,7 @@ use tracing::warn;
 use tree::{DataTree, NodeId};
 
 pub(super) use self::request::AdminRequest;
-use crate::access::{Attempt, Capability, Grant, Interface, PendingWrite, report, super_id};
+use crate::access::{Attempt, Capability, Grant, PendingWrite, report, super_id};
 use crate::clients::connection::state::Conn;
 use crate::clients::observe::load_report::ReportJob;
 use crate::clients::requests::delay::Wait;
@@ -96,8 +96,7 @@ impl RequestHandler<'_> {
         }
         let attempt = kind.attempt(conn);
         let root = tree.node(NodeId::ROOT).acl();
-        let outcome =
-            policy.authorize(attempt.caller, attempt.capability, Interface::Oxkeeper, Some(root));
+        let outcome = policy.authorize(attempt.caller, attempt.capability, Some(root));
         let grant = match (outcome, kind) {
             (Ok(_), AdminRequest::SetRootAcl)
             | (Err(_), AdminRequest::ReadLimits | AdminRequest::UsersInMulti) => {
@@ -145,9 +144,7 @@ impl RequestHandler<'_> {
         proceed: &dyn Fn(&mut Self, &mut Conn) -> Taken,
     ) -> Option<Taken> {
         let policy = &self.shared.policy;
-        let grant = policy
-            .authorize(conn.principal(), Capability::Administer, Interface::Oxkeeper, None)
-            .ok()?;
+        let grant = policy.authorize(conn.principal(), Capability::Administer, None).ok()?;
         let taken = self.without_acls(conn, proceed);
         if matches!(taken, Taken::Yes) {
             let attempt =
@@ -174,14 +171,13 @@ impl RequestHandler<'_> {
     /// refused.
     fn warn_of_root_acl(&self, conn: &Conn, tree: &DataTree) {
         let root = tree.node(NodeId::ROOT).acl();
-        let has_effect = !self.shared.policy.is_super_user_only()
-            && !self.shared.rules.access.is_enabled()
+        let has_effect = self.shared.policy.follows_root_acl()
             && self.shared.rules.acl_allows(root, perms::ADMIN, conn.identities.ids());
         if has_effect && self.clients.refusal_log.should_log("root ACL", conn.ip()) {
             warn!(
                 "Session {} from {} is no administrator, but sets the ACL of /, which decides who \
-                 may run the admin commands snapshot and restore. If that is not intended, \
-                 restrict that ACL, or set oxkeeper.admin.superUserOnly=true",
+                 is one. If that is not intended, restrict that ACL, or remove \
+                 oxkeeper.admin.openRoot",
                 conn.session_text(),
                 net::java_address(conn.address)
             );

@@ -23,7 +23,7 @@ pub(in crate::clients) enum AdminRequest {
     ChangeLimitsAndOthers,
     /// A setACL of `/zookeeper`. On Java members, that ACL protects the limits from deletion.
     SetParentAcl,
-    /// A setACL of `/`, which changes who may run Java's admin commands.
+    /// A setACL of `/`, which with `openRoot` changes who is an administrator.
     SetRootAcl,
     Reconfig,
     /// A request for the node of users and roles.

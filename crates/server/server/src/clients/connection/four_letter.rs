@@ -10,6 +10,8 @@ pub(crate) struct FourLetterRequest {
     pub(crate) word: Word,
     /// Received on `secureClientPort`. Each port lists only its own connections.
     pub(crate) is_secure: bool,
+    /// Both ends of the connection are on this machine.
+    pub(crate) is_same_machine: bool,
     /// The eight bytes behind the word: the mask of `stmk`, or what else `srvr` is asked for.
     pub(crate) argument: Option<i64>,
     /// Whether `4lw.commands.whitelist` allows the word.

@@ -34,7 +34,16 @@ impl RequestHandler<'_> {
         self.shared.metrics.count(Counter::BytesReceivedCount, 4);
         debug!("Processing {} command from {}", word.name(), net::java_address(conn.address));
         let is_secure = conn.is_on_secure_port;
-        let request = FourLetterRequest { conn: conn.id, word, is_secure, argument, is_allowed };
+        let is_same_machine =
+            conn.socket.local_addr().is_ok_and(|own| net::is_same_machine(conn.ip(), own.ip()));
+        let request = FourLetterRequest {
+            conn: conn.id,
+            word,
+            is_secure,
+            is_same_machine,
+            argument,
+            is_allowed,
+        };
         self.clients.four_letter.push(request);
         true
     }

@@ -11,10 +11,11 @@ use serde::{Deserialize, Serialize};
 use tls::rustls::Connection;
 
 use super::in_process::HttpCaller;
-use crate::access::Origin;
+use crate::access::token_id;
 use crate::clients::context::Clients;
 use crate::clients::io::thread::IoThread;
 use crate::clients::tls::session::Session;
+use crate::limits::ConnectionPermit;
 
 /// Where an HTTP request has entered this server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,6 +57,8 @@ pub struct Handover {
     pub tls: Option<Box<Connection>>,
     /// The beginning of the first request, which was already read.
     pub received: Vec<u8>,
+    /// The place of a client port's connection within the limits of that port.
+    pub permit: Option<ConnectionPermit>,
 }
 
 /// Takes a connection without waiting.
@@ -87,6 +90,7 @@ impl IoThread<'_> {
         // The release would end the TLS session.
         let tls = self.conns.get_mut(&id).and_then(|conn| conn.tls.take());
         let Some(mut conn) = self.release(id) else { return };
+        let Ok(permit) = self.clients.connections.permit(conn.ip()) else { return };
         if self.poll.registry().deregister(&mut conn.socket).is_err() {
             return;
         }
@@ -97,11 +101,11 @@ impl IoThread<'_> {
         let ids = conn.identities.ids().clone();
         let has_certificate = tls.as_ref().is_some_and(|tls| tls.peer_certificates().is_some());
         let security = Security::new(tls.is_some(), has_certificate);
-        // Only a login counts here, also on the server's own machine.
-        let caller = HttpCaller { address: conn.address, origin: Origin::Remote, ids, security };
+        let caller = HttpCaller { address: conn.address, ids, security };
         let socket = conn.socket.into();
         let entrance = Entrance::ClientPort;
-        self.clients.hand_over(Handover { entrance, caller, socket, tls, received });
+        let permit = Some(permit);
+        self.clients.hand_over(Handover { entrance, caller, socket, tls, received, permit });
     }
 }
 
@@ -109,7 +113,9 @@ impl IoThread<'_> {
 #[derive(Serialize, Deserialize)]
 struct ForwardedCaller {
     address: SocketAddr,
-    origin: Origin,
+    /// A member of 0.3.0 requires this field, and takes `ServerAccount` for an administrator.
+    #[serde(skip_deserializing)]
+    origin: String,
     security: Security,
     /// Each scheme with its id.
     ids: Vec<(String, String)>,
@@ -118,9 +124,10 @@ struct ForwardedCaller {
 impl HttpCaller {
     pub(crate) fn encode(&self) -> Vec<u8> {
         let ids = self.ids.iter().map(|id| (id.scheme().into(), id.text().into())).collect();
+        let origin = if self.ids.contains(&token_id()) { "ServerAccount" } else { "Remote" };
         let caller = ForwardedCaller {
             address: self.address,
-            origin: self.origin,
+            origin: origin.to_owned(),
             security: self.security,
             ids,
         };
@@ -128,9 +135,9 @@ impl HttpCaller {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> serde_json::Result<Self> {
-        let ForwardedCaller { address, origin, security, ids } = serde_json::from_slice(bytes)?;
+        let ForwardedCaller { address, security, ids, .. } = serde_json::from_slice(bytes)?;
         let ids = Arc::from_iter(ids.iter().map(|(scheme, id)| Id::new(scheme, id)));
-        Ok(HttpCaller { address, origin, security, ids })
+        Ok(HttpCaller { address, security, ids })
     }
 }
 

@@ -3,30 +3,34 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use admin_types::token;
 use peer::auth::{GrantCache, Rules};
 use proto::Id;
 
 use super::in_process::HttpCaller;
-use crate::access::Origin;
 
 /// The identities of a connection. A change makes a new list, because requests and events that are
 /// under way share the old one.
 #[derive(Debug)]
 pub(in crate::clients) struct Identities {
     ids: Arc<[Id]>,
-    http_origin: Option<Origin>,
+    is_http_caller: bool,
     grant_cache: Option<Box<GrantCache>>,
 }
 
 impl Identities {
     /// The identities of a client that is known only by its address.
     pub(crate) fn of_address(address: IpAddr) -> Self {
-        Identities { ids: Rules::initial_ids(address).into(), http_origin: None, grant_cache: None }
+        Identities {
+            ids: Rules::initial_ids(address).into(),
+            is_http_caller: false,
+            grant_cache: None,
+        }
     }
 
     /// The identities that the admin port has established for its caller.
     pub(crate) fn of_http_caller(caller: HttpCaller) -> Self {
-        Identities { ids: caller.ids, http_origin: Some(caller.origin), grant_cache: None }
+        Identities { ids: caller.ids, is_http_caller: true, grant_cache: None }
     }
 
     /// Adds the identities that are new.
@@ -62,14 +66,16 @@ impl Identities {
     }
 
     /// Whether the client has the authentication that the server requires. The admin port has
-    /// checked that for its own callers.
+    /// checked that for its own callers, and the token stands for any authentication.
     #[inline]
     pub(crate) fn are_sufficient(&self, rules: &Rules) -> bool {
-        rules.satisfies_enforcement(&self.ids) || self.http_origin.is_some()
+        rules.satisfies_enforcement(&self.ids)
+            || self.is_http_caller
+            || self.has_scheme(token::SCHEME)
     }
 
-    /// Where the caller is, if the connection stands for a caller of the admin port.
-    pub(crate) fn http_origin(&self) -> Option<Origin> {
-        self.http_origin
+    /// Whether the connection stands for a caller of the admin port.
+    pub(crate) fn is_http_caller(&self) -> bool {
+        self.is_http_caller
     }
 }

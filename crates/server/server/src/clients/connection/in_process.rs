@@ -10,7 +10,6 @@ use proto::Id;
 
 use super::http::Security;
 use super::identities::Identities;
-use crate::access::Origin;
 use crate::clients::context::Clients;
 use crate::clients::io::inbox::IoMessage;
 use crate::clients::io::thread::IoThread;
@@ -20,7 +19,6 @@ use crate::clients::tls::config::ListenerKind;
 #[derive(Debug, Clone)]
 pub struct HttpCaller {
     pub address: SocketAddr,
-    pub origin: Origin,
     pub ids: Arc<[Id]>,
     pub security: Security,
 }

@@ -15,7 +15,7 @@ use super::pacing::Pacing;
 use super::readiness::Readiness;
 use super::schedule::Schedule;
 use super::stall::Stall;
-use crate::access::{Origin, Principal};
+use crate::access::Principal;
 use crate::clients::authorization::PendingAdministration;
 use crate::clients::io::buffer_memory::CountedMemory;
 use crate::clients::io::receive_buffer::ReceiveBuffer;
@@ -118,12 +118,7 @@ impl Conn {
     }
 
     pub(in crate::clients) fn principal(&self) -> Principal<'_> {
-        let of_socket = || match self.socket.local_addr() {
-            Ok(own) => Origin::of(self.address, own),
-            Err(_) => Origin::Remote,
-        };
-        let origin = self.identities.http_origin().unwrap_or_else(of_socket);
-        Principal { ids: self.identities.ids(), address: self.ip(), origin }
+        Principal { ids: self.identities.ids(), address: self.ip() }
     }
 
     /// Whether reading is paused because of unsent replies.

@@ -11,8 +11,8 @@ pub static PROCESS_ID: LazyLock<Option<u64>> = LazyLock::new(|| getrandom::u64()
 
 impl ServerHandle {
     /// The answer of `GET /ports`, and of `srvr` with the argument that asks for the ports. It
-    /// waits for the core.
-    pub fn ports_line(&self) -> String {
+    /// waits for the core. Only a caller on this machine can use the place of the token.
+    pub fn ports_line(&self, is_same_machine: bool) -> String {
         let config = self.config();
         let listeners = &self.config().listeners;
         let port = |number: i32, host: Option<&str>| {
@@ -29,7 +29,9 @@ impl ServerHandle {
         } else {
             Some(process)
         };
+        let token = if is_same_machine { self.shared.token.location() } else { None };
         let ports = Ports {
+            token: token.map(ToString::to_string),
             process: format!("{process:016x}"),
             ensemble: ensemble.map(|id| format!("{id:016x}")),
             has_routes: true,
