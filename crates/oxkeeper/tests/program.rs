@@ -366,8 +366,13 @@ fn the_log_level_can_change_at_run_time() {
 }
 
 fn http(port: u16, method: &str, body: &str) -> String {
-    testkit::http::ask(testkit::process::loopback(port), method, "/log_level", &[], body.as_bytes())
-        .to_string()
+    testkit::http::administer(
+        testkit::process::loopback(port),
+        method,
+        "/log_level",
+        body.as_bytes(),
+    )
+    .to_string()
 }
 
 #[test]

@@ -12,18 +12,20 @@ use super::site::{Login, Place, Setup, Site, TIMEOUT, own, set_acl};
 /// Whoever reaches the port. Without parameters and bodies, no request here changes the tree.
 const PUBLIC: &str = "GET /livez, GET /readyz, GET /ports, GET /metrics, GET /, GET /console, \
     GET /console/, GET /console/{*name}, GET /api/session";
+/// Whoever has the authentication that clients need.
+const AUTHENTICATED: &str = "GET /members, GET /servers, GET /commands/connection_stat_reset, \
+    GET /commands/observer_connection_stat_reset, GET /commands/set_trace_mask, \
+    GET /commands/stat_reset";
 const READ_ONLY_COMMANDS: &str = "configuration connections dirs dump environment get_trace_mask \
     hash initial_configuration is_read_only last_snapshot leader monitor observers ruok \
     server_stats stats system_properties voting_view watch_summary watches watches_by_path zabstate";
-/// Whoever has the authentication that clients need.
-const CLIENTS: &str = "GET /log_level, GET /members, GET /changes, GET /api/ensemble, \
+/// Whoever has a login that the server can verify.
+const VERIFIED: &str = "GET /changes, GET /api/ensemble, \
     GET /api/changes, GET /api/children, GET /api/node, POST /api/node, PUT /api/node, \
     DELETE /api/node, PUT /api/acl, GET /api/count, GET /api/search, GET /api/export, \
     POST /api/copy, POST /api/move, \
     POST /api/import, GET /api/limits, GET /api/recipes, GET /api/{*rest}, POST /api/{*rest}, \
-    PUT /api/{*rest}, DELETE /api/{*rest}, GET /commands/connection_stat_reset, \
-    GET /commands/observer_connection_stat_reset, GET /commands/set_trace_mask, \
-    GET /commands/stat_reset, GET /api/figures, GET /servers";
+    PUT /api/{*rest}, DELETE /api/{*rest}, GET /api/figures";
 const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /api/clients, \
     GET /api/doctor, PUT /log_level, POST /members/reconfig, POST /members/transfer-leader, \
     POST /api/transfer-leader, PUT /api/limits, \
@@ -31,35 +33,26 @@ const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /a
     POST /backup/report, POST /api/undelete, GET /sessions, \
     GET /api/sessions, POST /sessions/close, POST /api/close-session, GET /api/access, \
     POST /api/access, GET /api/access/explain, GET /api/access/refusals, GET /api/events, \
-    GET /api/slow, PUT /api/slow, PUT /slow_threshold, GET /access_status";
-/// Administrators, and as in Java whoever the ACL of `/` names.
-const JAVA_COMMANDS: &str =
-    "GET /commands/snapshot, POST /commands/restore, POST /commands/shed_connections";
-
-/// What a caller is expected to have.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Rights {
-    Client,
-    JavaCommands,
-    Administrator,
-}
+    GET /api/slow, PUT /api/slow, PUT /slow_threshold, GET /access_status, \
+    GET /log_level, POST /console_link, GET /commands/snapshot, POST /commands/restore, \
+    POST /commands/shed_connections";
 
 #[derive(Clone, Copy)]
 enum Audience {
     Public,
-    Clients,
-    NamedInRoot,
+    Authenticated,
+    Verified,
     Administrators,
     /// No login is enough.
-    DataDirectory,
+    HoldersOfALink,
 }
 
 fn table() -> Vec<(String, Audience)> {
     let rows = [
         (PUBLIC, Audience::Public),
-        ("POST /access_init", Audience::DataDirectory),
-        (CLIENTS, Audience::Clients),
-        (JAVA_COMMANDS, Audience::NamedInRoot),
+        ("POST /console/sign-in", Audience::HoldersOfALink),
+        (AUTHENTICATED, Audience::Authenticated),
+        (VERIFIED, Audience::Verified),
         (ADMINISTRATORS, Audience::Administrators),
     ];
     let routes = rows.into_iter().flat_map(|(lines, audience)| {
@@ -70,15 +63,17 @@ fn table() -> Vec<(String, Audience)> {
 }
 
 /// The routes that do not treat this caller as the table says.
-pub fn check(site: &Site, login: Login, place: Place, rights: Rights) -> Vec<String> {
-    let is_administrator = rights == Rights::Administrator;
-    let is_client = site.setup != Setup::RequiredSasl || login == Login::Super;
+pub fn check(site: &Site, login: Login, place: Place, is_administrator: bool) -> Vec<String> {
+    let is_authenticated = site.setup != Setup::RequiredSasl || is_administrator;
+    let is_verified = is_administrator
+        || login == Login::Token
+        || (site.setup, login) == (Setup::Roles, Login::Ordinary);
     let check = |(line, audience): (String, Audience)| {
         let expected = match audience {
             Audience::Public => true,
-            Audience::DataDirectory => false,
-            Audience::Clients => is_client,
-            Audience::NamedInRoot => rights != Rights::Client,
+            Audience::HoldersOfALink => false,
+            Audience::Authenticated => is_authenticated,
+            Audience::Verified => is_verified,
             Audience::Administrators => is_administrator,
         };
         let answer = site.ask(&line.replace(['{', '*', '}'], ""), login, place);
@@ -86,14 +81,21 @@ pub fn check(site: &Site, login: Login, place: Place, rights: Rights) -> Vec<Str
         // That code is a node's ACL, which counts only for those who are let in.
         let is_admitted = !matches!(answer.status, 401 | 403) || text.contains("no_permission");
         let is_right = is_admitted == expected && answer.status != 500;
-        let has_advice = is_admitted || text.contains("super user");
-        (!is_right || !has_advice).then(|| format!("{line}: {} {text:.300}", answer.status))
+        let has_advice =
+            is_admitted || text.contains("super user") || text.contains("`oxkeeper console`");
+        let has_challenge = answer.status != 401 || answer.header("www-authenticate").is_some();
+        (!is_right || !has_advice || !has_challenge)
+            .then(|| format!("{line}: {} {text:.300}", answer.status))
     };
     // At once, because each wrong password is delayed.
     let mut faults = thread::scope(|scope| {
         let asking = Vec::from_iter(table().into_iter().map(|row| scope.spawn(|| check(row))));
         Vec::from_iter(asking.into_iter().filter_map(|it| it.join().unwrap()))
     });
+    let past = site.ask("GET /changes?data=true", login, place);
+    if (past.status == 200) != is_administrator {
+        faults.push(format!("past values: {} {:.300}", past.status, past.text()));
+    }
     // The API reaches the special znodes through a connection from this machine.
     let limits = site.ask("DELETE /api/node?path=/zookeeper/limits&version=9999", login, place);
     if (limits.status == 409) != is_administrator {
@@ -142,26 +144,36 @@ fn a_switch_closes_every_route_that_gives_the_same() {
 }
 
 #[test]
-fn neither_a_proxy_nor_a_foreign_page_is_the_own_machine() {
-    let trusting = ["IPAuthenticationProvider.usexforwardedfor=true"];
-    let Some(site) = Site::start(Setup::OpenRoot, &trusting) else { return };
+fn a_foreign_page_cannot_use_a_browser_that_is_an_administrator() {
+    let Some(site) = Site::start(Setup::TrustedOpenRoot, &[]) else { return };
     let status = |header: &[(&str, &str)]| {
         http::ask(Place::Local.address(8080), "GET", "/backup/status", header, b"").status
     };
-    assert_eq!(status(&[]), 200);
-    for name in ["X-Forwarded-For", "Forwarded", "Via", "X-Real-IP", "X-Forwarded-Proto"] {
-        assert_eq!(status(&[(name, "127.0.0.1")]), 401, "{name}");
-    }
-    assert_eq!(status(&[("Sec-Fetch-Site", "cross-site")]), 403);
-    for (head, expected) in [
-        ("HTTP/1.0\r\nHost: 127.0.0.1:8080\r\nConnection: close", " 401 "),
-        ("HTTP/1.0\r\nHost: 127.0.0.1:8080", " 200 "),
-        ("HTTP/1.0\r\nHost: rebound.example\r\nAccept-Language: en", " 403 "),
+    assert_eq!([status(&[]), status(&[("Sec-Fetch-Site", "cross-site")])], [200, 403]);
+    let request =
+        "GET /backup/status HTTP/1.0\r\nHost: rebound.example\r\nAccept-Language: en\r\n\r\n";
+    let mut answer = String::new();
+    site.send(Place::Local, request).read_to_string(&mut answer).unwrap();
+    assert!(answer.lines().next().unwrap().contains(" 403 "), "{answer}");
+}
+
+#[test]
+fn a_setting_opens_nodes_but_not_their_past_values() {
+    let Some(site) = Site::start(Setup::OpenRoot, &["oxkeeper.admin.openData=true"]) else {
+        return;
+    };
+    super::command::as_super(&["create /a old-value", "set /a new-value"]);
+    let ask = |line| site.ask(line, Login::Anonymous, Place::Remote);
+    assert_eq!(ask("GET /api/node?path=/a").json()["data"], "new-value");
+    assert!(ask("GET /changes?path=/a").text().contains("setData"));
+    for line in [
+        "GET /changes?path=/a&data=true",
+        "GET /api/changes?path=/a&data=true&initial=true",
+        "GET /backup/log?after=0",
+        "POST /api/undelete?path=/a",
     ] {
-        let mut answer = String::new();
-        let mut socket = site.send(Place::Local, &format!("GET /backup/status {head}\r\n\r\n"));
-        socket.read_to_string(&mut answer).unwrap();
-        assert!(answer.lines().next().unwrap().contains(expected), "{head}: {answer}");
+        let answer = ask(line);
+        assert_eq!(answer.json()["code"], "not_administrator", "{line}: {answer}");
     }
 }
 
@@ -188,29 +200,13 @@ fn a_download_ends_when_its_caller_loses_the_capability() {
 }
 
 #[test]
-fn only_an_administrator_restores_other_users_or_limits() {
-    let Some(site) = Site::start(Setup::ClosedRoot, &["admin.rateLimiterIntervalInMS=0"]) else {
-        return;
-    };
-    for line in ["role grant all --capability all", "limit set --path /app --writes 1"] {
-        let snapshot = site.ask("GET /commands/snapshot", Login::Named, Place::Remote).body;
-        let restore = |login: &str| {
-            let headers = [("Authorization", login)];
-            http::ask(Place::Remote.address(8080), "POST", "/commands/restore", &headers, &snapshot)
-                .status
-        };
-        assert_eq!(restore("digest ops:pw"), 200, "{line}");
-        super::command::as_super(&[line]);
-        assert_eq!(restore("digest ops:pw"), 403, "{line}");
-        assert_eq!(restore("digest super:secret"), 200, "{line}");
-    }
-    site.expect_line(&["Restore failed", "/zookeeper/access", "needs an administrator"]);
-}
-
-#[test]
 fn only_an_administrator_is_told_that_changes_are_hidden() {
     let Some(site) = Site::start(Setup::Roles, &[]) else { return };
-    super::command::as_super(&["create /vault"]);
+    super::command::as_super(&[
+        "create /vault",
+        "create /other",
+        "role grant other --path /other --permissions r",
+    ]);
     let feed = |login| {
         site.ask(
             "GET /changes?path=/&since=oldest&follow=false&progress=true",
@@ -220,7 +216,7 @@ fn only_an_administrator_is_told_that_changes_are_hidden() {
         .text()
         .to_owned()
     };
-    for (login, is_told) in [(Login::Named, true), (Login::Anonymous, false), (Login::Super, false)]
+    for (login, is_told) in [(Login::Named, true), (Login::Ordinary, false), (Login::Super, false)]
     {
         assert_eq!(feed(login).contains("some changes are hidden"), is_told, "{login:?}");
     }

@@ -26,9 +26,7 @@ fn one_command_admits_one_login_and_changes_nothing_else() {
     let status = from_afar("--auth digest:ops:pw access status").unwrap();
     assert!(status.contains("disabled") && status.contains("any mode: ops"), "{status}");
     let is_admitted = |login, place| site.ask("GET /backup/status", login, place).status == 200;
-    assert!(
-        is_admitted(Login::Named, Place::Remote) && is_admitted(Login::Anonymous, Place::Local)
-    );
+    assert!(is_admitted(Login::Named, Place::Remote) && is_admitted(Login::Token, Place::Local));
     for login in ["ops:wrong", "alice:pw"] {
         assert_fails(
             from_afar(&format!("--auth digest:{login} user list")),
@@ -49,6 +47,15 @@ fn one_command_admits_one_login_and_changes_nothing_else() {
 
     oxkeeper("user revoke ops --role oxkeeper.admin").unwrap();
     assert!(!is_admitted(Login::Named, Place::Remote));
+}
+
+#[test]
+fn a_lost_password_is_replaced_on_the_servers_host() {
+    let Some(_site) = Site::start(Setup::Roles, &[]) else { return };
+    assert_fails(oxkeeper("--auth digest:alice:pw user list"), "only an administrator");
+    assert_fails(oxkeeper("access init second --data-dir /nowhere"), "oxkeeper.token");
+    oxkeeper("access init second --password-stdin < other").unwrap();
+    from_afar("--auth digest:second:other user list").unwrap();
 }
 
 #[test]

@@ -11,9 +11,10 @@ use super::site::{Login, Place, Setup, Site};
 const FORWARDED: &str = "GET /load, PUT /slow_threshold, GET /access_status, GET /sessions, \
     GET /members, POST /sessions/close, GET /changes, GET /backup/status, GET /backup/snapshot, GET /backup/log";
 
-/// Neither the own machine nor the ACL of `/` opens the routes of the client port.
+/// The ACL of `/` does not open the routes of the client port.
 fn has_login(setup: Setup, login: Login) -> bool {
     match setup {
+        _ if login == Login::Token => setup != Setup::ImageWithPassword,
         Setup::Image => false,
         // Java's client port refuses the super user's password there, too.
         Setup::RequiredSasl => false,
@@ -52,7 +53,7 @@ pub fn check_client_port(site: &Site, login: Login, place: Place) -> Vec<String>
         let line = below("/oxkeeper", &format!("{} {}", route.method, route.path));
         let top = route.path.split('/').nth(1).unwrap();
         if !["", "console", "api", "commands"].contains(&top) {
-            rows.push((2181, line, has_login(site.setup, login) && top != "access_init"));
+            rows.push((2181, line, has_login(site.setup, login) || top == "ports"));
         } else if route.method != "DELETE" {
             assert_eq!(site.ask_at(2181, &line, login, place).status, 404, "{line}");
         }
@@ -60,21 +61,20 @@ pub fn check_client_port(site: &Site, login: Login, place: Place) -> Vec<String>
     check(site, login, place, rows)
 }
 
-/// Without a login, a caller gets to the second member only from a place that its admin port is open to.
+/// Without a login, a caller gets to the second member only if its admin port is open to other machines.
 fn check_forwarding(setup: Setup) {
     let open = ["admin.enableServer=true", "admin.serverPort=8082"];
     let on_loopback = [&open[..], &["admin.serverAddress=127.0.0.1"]].concat();
-    check_pair(setup, &[], &[]);
-    check_pair(setup, &on_loopback, &[Place::Local]);
-    check_pair(setup, &open, &[Place::Local, Place::Remote, Place::Proxy]);
+    check_pair(setup, &[], false);
+    check_pair(setup, &on_loopback, false);
+    check_pair(setup, &open, true);
 }
 
-fn check_pair(setup: Setup, of_second: &[&str], open_to: &[Place]) {
+fn check_pair(setup: Setup, of_second: &[&str], is_open: bool) {
     let Some(site) = Site::start_pair(setup, of_second) else { return };
     for login in Login::ALL {
         for place in [Place::Local, Place::Remote, Place::Proxy] {
-            let is_admitted = has_login(setup, login)
-                || open_to.contains(&place) && is_administrator(setup, login, place);
+            let is_admitted = has_login(setup, login) || is_open && is_administrator(setup, login);
             let rows = FORWARDED.split(", ").flat_map(|line| {
                 [
                     (8080, below("/servers/2", line), is_admitted),
@@ -90,7 +90,7 @@ fn check_pair(setup: Setup, of_second: &[&str], open_to: &[Place]) {
         }
     }
     let ask = |line| site.ask(line, Login::Super, Place::Remote);
-    let is_admitted = has_login(setup, Login::Super) || open_to.contains(&Place::Remote);
+    let is_admitted = has_login(setup, Login::Super) || is_open;
     assert_eq!(ask("GET /servers/2/load").text().contains(r#""server":2"#), is_admitted);
     for line in ["PUT /servers/2/log_level", "GET /servers/2/servers/1/load", "GET /servers/7/load"]
     {
@@ -115,7 +115,7 @@ fn with_a_closed_root() {
 
 #[test]
 fn with_users_and_roles() {
-    check_pair(Setup::Roles, &[], &[]);
+    check_pair(Setup::Roles, &[], false);
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn the_switches_of_a_member_hold_on_its_client_port_and_for_other_members() {
     for (line, login, setting) in [
         ("GET /backup/snapshot", Login::Super, "admin.snapshot.enabled"),
         ("GET /changes?path=/", Login::Super, "oxkeeper.changeFeed"),
-        ("GET /load", Login::Ordinary, "superUserOnly"),
+        ("GET /load", Login::Token, "superUserOnly"),
     ] {
         for (port, prefix) in
             [(8080, "/servers/2"), (2182, "/oxkeeper"), (2182, "/oxkeeper/servers/1")]
@@ -169,9 +169,9 @@ fn the_first_administrator_gets_in_where_clients_need_sasl() {
 }
 
 #[test]
-fn an_address_is_no_login_on_the_client_port() {
+fn an_address_gives_no_capability() {
     let Some(_site) = Site::start(Setup::Roles, &[]) else { return };
     super::command::as_super(&["user add desk --role admin --address 192.0.2.2"]);
-    assert_eq!(http::get(Place::Remote.address(8080), "/load").status, 200);
+    assert_eq!(http::get(Place::Remote.address(8080), "/load").status, 401);
     assert_eq!(http::get(Place::Remote.address(2181), "/oxkeeper/load").status, 401);
 }

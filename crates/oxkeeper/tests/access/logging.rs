@@ -4,7 +4,7 @@ use std::io::Read;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use proto::OpCode;
+use proto::{Acl, Id, OpCode, perms};
 use testkit::client::{Client, Hello, request};
 use testkit::http;
 
@@ -37,7 +37,9 @@ fn each_use_and_each_refusal_is_logged_and_audited_on_both_ports() {
 fn trusting_the_open_root_and_a_strangers_change_of_it_give_warnings() {
     let Some(site) = Site::start(Setup::TrustedOpenRoot, &[]) else { return };
     site.expect_line(&["WARN", "oxkeeper.admin.openRoot=true"]);
-    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let Some(site) = Site::start(Setup::TrustedClosedRoot, &[]) else { return };
+    let setter = Acl { perms: perms::ADMIN, id: Id::new("world", "anyone") };
+    set_acl(&mut site.client(Login::Named, Place::Local), "/", &[own(), setter]);
     set_acl(&mut site.client(Login::Ordinary, Place::Remote), "/", &[own()]);
     site.expect_line(&["WARN", REMOTE_ADDRESS, "sets the ACL of /"]);
 }
@@ -124,7 +126,7 @@ fn a_mistyped_switch_stays_closed_and_a_long_header_is_not_logged_whole() {
         return;
     };
     site.expect_line(&["superUserOnly must be true or false, so true is used"]);
-    assert_eq!(site.ask("GET /load", Login::Anonymous, Place::Local).status, 401);
+    assert_eq!(site.ask("GET /load", Login::Token, Place::Local).status, 403);
     assert!(
         site.ask("GET /load", Login::WrongPassword, Place::Local)
             .text()

@@ -12,21 +12,20 @@ mod logging;
 mod members;
 mod site;
 mod slots;
+mod token;
 mod users;
 
-use admin_port::Rights;
 use proto::{Acl, ErrorCode, Id, perms};
 use site::{Login, Place, REMOTE_ADDRESS, Setup, Site, own, set_acl};
 
 /// The rule of `docs/reference/security.md#administrators`, for each setup.
-fn is_administrator(setup: Setup, login: Login, place: Place) -> bool {
-    let is_super = login == Login::Super;
+fn is_administrator(setup: Setup, login: Login) -> bool {
+    let has_secret = matches!(login, Login::Super | Login::Token);
     match setup {
-        Setup::OpenRoot => is_super || (place == Place::Local && login != Login::WrongPassword),
-        Setup::ClosedRoot => is_super || (login == Login::Named && place == Place::Local),
-        Setup::TrustedClosedRoot | Setup::Roles => is_super || login == Login::Named,
-        Setup::RequiredSasl | Setup::ImageWithPassword => is_super,
-        Setup::Image => place == Place::Local,
+        Setup::OpenRoot | Setup::ClosedRoot | Setup::RequiredSasl => has_secret,
+        Setup::TrustedClosedRoot | Setup::Roles => has_secret || login == Login::Named,
+        Setup::ImageWithPassword => login == Login::Super,
+        Setup::Image => login == Login::Token,
         Setup::TrustedOpenRoot => true,
     }
 }
@@ -37,15 +36,8 @@ fn check_table(setup: Setup) {
     let mut faults = Vec::new();
     for login in Login::ALL {
         for place in [Place::Local, Place::Remote, Place::Proxy] {
-            let expected = is_administrator(setup, login, place);
-            let rights = if expected {
-                Rights::Administrator
-            } else if setup == Setup::ClosedRoot && login == Login::Named {
-                Rights::JavaCommands
-            } else {
-                Rights::Client
-            };
-            let mut found = admin_port::check(&site, login, place, rights);
+            let expected = is_administrator(setup, login);
+            let mut found = admin_port::check(&site, login, place, expected);
             if place != Place::Proxy {
                 found.extend(forwarded::check_client_port(&site, login, place));
                 found.extend(client_port::check(&site, login, place, expected));
@@ -71,10 +63,9 @@ fn with_a_closed_root_that_is_trusted() {
     check_table(Setup::TrustedClosedRoot);
 }
 
-/// Whatever ACLs a client gives the nodes that are open by default, it gains only what Java gives
-/// for them.
+/// Whatever ACLs a client gives the nodes that are open by default, it gains no capability.
 #[test]
-fn nothing_that_an_ordinary_client_writes_gives_it_more_than_in_java() {
+fn nothing_that_an_ordinary_client_writes_makes_it_an_administrator() {
     let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
     client_port::populate(&site);
     let (login, place) = (Login::Ordinary, Place::Remote);
@@ -88,7 +79,7 @@ fn nothing_that_an_ordinary_client_writes_gives_it_more_than_in_java() {
         for path in ["/", "/zookeeper/quota"] {
             set_acl(&mut site.client(login, place), path, &acl);
         }
-        let mut faults = admin_port::check(&site, login, place, Rights::JavaCommands);
+        let mut faults = admin_port::check(&site, login, place, false);
         faults.extend(client_port::check(&site, login, place, false));
         assert!(faults.is_empty(), "{acl:?}:\n{}", faults.join("\n"));
         let users = rbac::Document::default().encode();

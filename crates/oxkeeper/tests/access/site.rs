@@ -53,6 +53,8 @@ pub enum Login {
     Named,
     Super,
     WrongPassword,
+    /// A reader of the token of the server that is asked.
+    Token,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,12 +68,18 @@ pub enum Place {
 }
 
 impl Login {
-    pub const ALL: [Login; 5] =
-        [Login::Anonymous, Login::Ordinary, Login::Named, Login::Super, Login::WrongPassword];
+    pub const ALL: [Login; 6] = [
+        Login::Anonymous,
+        Login::Ordinary,
+        Login::Named,
+        Login::Super,
+        Login::WrongPassword,
+        Login::Token,
+    ];
 
     pub fn credentials(self) -> Option<&'static str> {
         match self {
-            Login::Anonymous => None,
+            Login::Anonymous | Login::Token => None,
             Login::Ordinary => Some("alice:pw"),
             Login::Named => Some("ops:pw"),
             Login::Super => Some("super:secret"),
@@ -164,6 +172,9 @@ impl Site {
         let hello = Hello::with_timeout_ms(600_000);
         let mut client = Client::connect(place.address(2181), &hello).unwrap();
         client.set_timeout(TIMEOUT).unwrap();
+        if login == Login::Token {
+            client.auth("token", self.token(2181).as_bytes()).unwrap();
+        }
         let Some(credentials) = login.credentials() else { return client };
         client.auth("digest", credentials.as_bytes()).unwrap();
         if self.setup == Setup::RequiredSasl && login != Login::WrongPassword {
@@ -183,6 +194,8 @@ impl Site {
         let authorization = login.credentials().map(|it| format!("digest {it}"));
         let mut headers = Vec::from_iter(authorization.as_deref().map(|it| ("Authorization", it)));
         headers.extend((place == Place::Proxy).then_some(("X-Forwarded-For", "127.0.0.1")));
+        let token = (login == Login::Token).then(|| self.token(port));
+        headers.extend(token.as_deref().map(|it| (http::TOKEN, it)));
         http::ask(place.address(port), method, target, &headers, b"")
     }
 
@@ -192,6 +205,12 @@ impl Site {
         socket.set_read_timeout(Some(TIMEOUT)).unwrap();
         socket.write_all(bytes.as_bytes()).unwrap();
         socket
+    }
+
+    /// The token of the server that has this port.
+    pub fn token(&self, port: u16) -> String {
+        let (_, folder) = &self.servers[usize::from(port % 10 == 2)];
+        http::token_in(&folder.path().join("data/version-2"))
     }
 
     pub fn data_dir(&self) -> std::path::PathBuf {

@@ -1,9 +1,11 @@
 //! One caller cannot keep others from the admin port.
 
 use std::io::Read;
-use std::net::TcpStream;
+use std::net::{Shutdown, TcpStream};
 
 use super::site::{Login, Place, Setup, Site};
+
+const OPEN_DATA: &str = "oxkeeper.admin.openData=true";
 
 fn status(socket: &mut TcpStream) -> u16 {
     let mut line = [0; 12];
@@ -13,7 +15,9 @@ fn status(socket: &mut TcpStream) -> u16 {
 
 #[test]
 fn unfinished_requests_block_neither_probes_nor_other_callers() {
-    let Some(site) = Site::start(Setup::OpenRoot, &["admin.idleTimeout=600000"]) else { return };
+    let Some(site) = Site::start(Setup::OpenRoot, &[OPEN_DATA, "admin.idleTimeout=600000"]) else {
+        return;
+    };
     let write = "PUT /api/node?path=/a HTTP/1.1\r\nContent-Length: 5\r\n\r\n{";
     let mut idle = site.send(Place::Elsewhere, "GET /livez HTTP/1.1\r\n");
     let beginnings = [write, "GET /livez HTTP/1.1\r\nHo", ""].into_iter().cycle();
@@ -32,7 +36,8 @@ fn unfinished_requests_block_neither_probes_nor_other_callers() {
 #[test]
 fn idle_connections_and_unfinished_bodies_time_out() {
     let Some(site) = Site::start(Setup::OpenRoot, &["admin.idleTimeout=500"]) else { return };
-    let post = |target| format!("POST {target} HTTP/1.1\r\nContent-Length: 5\r\n\r\n{{");
+    let login = "Authorization: digest super:secret";
+    let post = |target| format!("POST {target} HTTP/1.1\r\n{login}\r\nContent-Length: 5\r\n\r\n{{");
     for target in ["/api/node?path=/a", "/api/import?path=/a", "/commands/shed_connections"] {
         assert_eq!(status(&mut site.send(Place::Local, &post(target))), 400, "{target}");
     }
@@ -43,7 +48,7 @@ fn idle_connections_and_unfinished_bodies_time_out() {
 
 #[test]
 fn feeds_are_shared_between_callers_and_some_are_reserved() {
-    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let Some(site) = Site::start(Setup::OpenRoot, &[OPEN_DATA]) else { return };
     let open_all = |place, header: &str| {
         let request = format!("GET /changes?follow=true&since=now HTTP/1.1\r\n{header}\r\n");
         let open = || {
@@ -84,4 +89,37 @@ fn a_probe_is_answered_before_the_pipelines_of_another_caller_end() {
     busy[19].read_to_end(&mut received).unwrap_err();
     let answered = String::from_utf8_lossy(&received).matches("HTTP/1.1 200").count();
     assert!(answered < PIPELINED / 2, "{answered}");
+}
+
+#[test]
+fn a_caller_that_has_closed_its_sending_side_is_answered_but_holds_no_feed() {
+    let Some(site) = Site::start(Setup::OpenRoot, &[OPEN_DATA]) else { return };
+    site.client(Login::Anonymous, Place::Local).create("/a", b"", 0).unwrap();
+    for (target, part) in [
+        ("/commands/ruok", "ruok"),
+        ("/metrics", "znode_count"),
+        ("/changes", "\"/a\""),
+        // Only the end of the input ends this one.
+        ("/changes?follow=true", "200 OK"),
+    ] {
+        let mut socket = site.send(Place::Remote, &format!("GET {target} HTTP/1.1\r\n\r\n"));
+        socket.shutdown(Shutdown::Write).unwrap();
+        let mut answer = String::new();
+        socket.read_to_string(&mut answer).unwrap();
+        assert!(answer.contains(part), "{target}: {answer}");
+    }
+}
+
+#[test]
+fn http_on_the_client_port_counts_against_its_limit_of_connections() {
+    let Some(site) = Site::start(Setup::OpenRoot, &["maxClientCnxns=3"]) else { return };
+    let open = || {
+        let mut socket = TcpStream::connect(Place::Remote.address(2181)).unwrap();
+        std::io::Write::write_all(&mut socket, b"GET /oxkeeper/members HTTP/1.1\r\n\r\n").ok()?;
+        socket.read_exact(&mut [0; 12]).ok().map(|()| socket)
+    };
+    let held = Vec::from_iter((0..10).filter_map(|_| open()));
+    assert_eq!(held.len(), 3);
+    drop(held);
+    site.wait_until("a place is free again", || open().is_some());
 }

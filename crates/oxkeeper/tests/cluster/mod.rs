@@ -137,7 +137,9 @@ impl Cluster {
     }
 
     pub fn http(&self, id: usize, request: &str, body: &str) -> String {
-        self.http_as(id, "ip", request, body)
+        let (method, path) = request.split_once(' ').unwrap();
+        let address = loopback(self.ports[id - 1][3]);
+        testkit::http::administer(address, method, path, body.as_bytes()).to_string()
     }
 
     pub fn http_as(&self, id: usize, auth: &str, request: &str, body: &str) -> String {

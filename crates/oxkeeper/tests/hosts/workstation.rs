@@ -42,15 +42,9 @@ impl Site {
         }
         site.wait_until_all_serve();
         let init = "printf pw | on 2 access init boss --password-stdin";
-        if tls.is_empty() {
-            site.run(init);
-        } else {
-            assert!(site.try_run(init).unwrap_err().contains("--data-dir"));
-            let of_another = site.try_run(&format!("{init} --data-dir data1")).unwrap_err();
-            assert!(of_another.contains("not in this server's data directory"), "{of_another}");
-            site.run(&format!("{init} --data-dir data2"));
-            assert_eq!(site.run("find data? -name '*proof*'"), "");
-        }
+        let of_another = site.try_run(&format!("{init} --data-dir data1")).unwrap_err();
+        assert!(of_another.contains("no administrator"), "{of_another}");
+        site.run(init);
         eventually(|| site.try_run("ox member list").is_ok());
         Some(site)
     }
@@ -106,8 +100,8 @@ impl Site {
 fn one_address_and_one_login_show_all_three_servers() {
     let Some(site) = Site::start("", "") else { return };
     site.check_every_command();
-    // On a server's own machine no login is needed, in the console neither.
-    let console = "ip netns exec zk1 curl -sf --noproxy '*' localhost:8080/api/clients";
+    // On a server's own machine no login is needed, and a script passes the token.
+    let console = "ip netns exec zk1 curl -sf --noproxy '*' -H @data1/version-2/oxkeeper.token localhost:8080/api/clients";
     for script in ["ox top --once --json", "on 1 top --once --json", console] {
         let output = site.run(script);
         assert_eq!(output.matches(r#""mode":"#).count(), 3, "{script}: {output}");
@@ -189,17 +183,17 @@ fn a_member_that_is_cut_off_asks_the_others_and_they_check_the_login() {
 }
 
 #[test]
-fn another_account_of_a_host_only_observes_a_member_with_its_admin_port_on_loopback() {
+fn only_the_token_of_a_host_reaches_a_member_with_its_admin_port_on_loopback() {
     let Some(site) = Site::start("admin.serverAddress=127.0.0.1", "") else { return };
-    let status = |uid, route| {
+    let status = |options, route| {
         site.run(&format!(
-            "ip netns exec zk1 setpriv --reuid {uid} --regid {uid} --clear-groups \
-             curl -qso /dev/null -w '%{{http_code}}' 127.0.0.1:8080/servers/2/{route}"
+            "ip netns exec zk1 curl -qso /dev/null -w '%{{http_code}}' {options} \
+             127.0.0.1:8080/servers/2/{route}"
         ))
     };
-    assert_eq!(status(0, "backup/snapshot"), "200");
-    assert_eq!(status(1001, "load"), "200");
-    assert_eq!(status(1001, "backup/snapshot"), "403");
+    assert_eq!(status("-H @data1/version-2/oxkeeper.token", "backup/snapshot"), "200");
+    assert_eq!(status("", "load"), "401");
+    assert_eq!(status("", "backup/snapshot"), "401");
 }
 
 #[test]

@@ -3,12 +3,12 @@
 use proto::{Acl, Id, OpCode, perms};
 use serde_json::json;
 use testkit::client::{Client, Hello, request};
-use testkit::http::{Answer, ask, get};
+use testkit::http::{Answer, administer, ask, get};
 use testkit::poll::wait_until;
 
 use crate::common::Running;
 
-const ALL_ON_ROOT: (&str, &str) = ("Authorization", "digest bob:secret");
+const OPEN_ROOT: &str = "oxkeeper.admin.openRoot=true";
 const NO_LIMIT: &str = "admin.rateLimiterIntervalInMS=0";
 
 fn command(server: &Running, name: &str) -> Answer {
@@ -17,12 +17,12 @@ fn command(server: &Running, name: &str) -> Answer {
 
 fn restore(server: &Running, snapshot: &[u8]) -> Answer {
     let address = server.server().admin_address().unwrap();
-    ask(address, "POST", "/commands/restore", &[ALL_ON_ROOT], snapshot)
+    administer(address, "POST", "/commands/restore", snapshot)
 }
 
 fn snapshot(server: &Running, query: &str) -> Answer {
     let address = server.server().admin_address().unwrap();
-    ask(address, "GET", &format!("/commands/snapshot{query}"), &[ALL_ON_ROOT], b"")
+    administer(address, "GET", &format!("/commands/snapshot{query}"), b"")
 }
 
 #[test]
@@ -120,15 +120,13 @@ fn configurations_are_shown_without_their_secrets() {
 }
 
 #[test]
-fn snapshots_require_all_permissions_on_the_root() {
-    let server = Running::start(&[NO_LIMIT], "");
+fn by_javas_rule_snapshots_require_all_permissions_on_the_root() {
+    let server = Running::start(&[NO_LIMIT, OPEN_ROOT], "");
     let address = server.server().admin_address().unwrap();
     let as_who = |headers: &[(&str, &str)]| {
         let answer = ask(address, "GET", "/commands/snapshot?streaming=false", headers, b"");
         (answer.status, answer.json()["error"].as_str().unwrap_or("none").to_owned())
     };
-    let missing = "Auth info is missing for the command".to_owned();
-    assert_eq!(as_who(&[("Via", "1.1 proxy")]), (401, missing));
     assert_eq!(as_who(&[]), (200, "none".to_owned()));
     for nobody in ["digest", "digest a b", "sasl x", "world anyone", "x509"] {
         assert_eq!(as_who(&[("Authorization", nobody)]), (401, "Not authenticated".to_owned()));
@@ -146,7 +144,8 @@ fn snapshots_require_all_permissions_on_the_root() {
         assert_eq!(as_who(&[("Authorization", "ip")]), refused, "without {missing}");
     }
     only(perms::ALL, "10.0.0.1");
-    assert_eq!(as_who(&[ALL_ON_ROOT]), refused);
+    assert_eq!(as_who(&[]), (401, "Auth info is missing for the command".to_owned()));
+    assert_eq!(as_who(&[("Authorization", "digest bob:secret")]), refused);
     // CVE-2024-51504: a spoofed address header was enough to authenticate.
     let pretends = [("Authorization", "ip"), ("X-Forwarded-For", "10.0.0.1")];
     assert_eq!(as_who(&pretends), refused);
@@ -154,7 +153,10 @@ fn snapshots_require_all_permissions_on_the_root() {
 
 #[test]
 fn only_the_last_forwarded_address_counts() {
-    let server = Running::start(&[NO_LIMIT, "IPAuthenticationProvider.usexforwardedfor=true"], "");
+    let server = Running::start(
+        &[NO_LIMIT, OPEN_ROOT, "IPAuthenticationProvider.usexforwardedfor=true"],
+        "",
+    );
     let acl = [Acl { perms: perms::ALL, id: Id::new("ip", "10.0.0.1") }];
     server.connect().call(OpCode::SetAcl, &request::set_acl(Some("/"), Some(&acl), -1)).unwrap();
     let is_admitted = |list| {
@@ -283,11 +285,14 @@ fn the_busiest_paths_are_listed_when_they_are_counted() {
     client.get_data("/app", false).unwrap();
     assert_eq!(client.exists("/app/1/a", false).unwrap(), None);
     assert_eq!(client.exists("/app/1/b", false).unwrap(), None);
-    let top = get(server.server().admin_address().unwrap(), "/top_paths");
+    let top = administer(server.server().admin_address().unwrap(), "GET", "/top_paths", b"");
     let path = |path, count| json!({"path": path, "count": count});
     let wanted =
         json!({"reads": [path("/app/1", 2), path("/app", 1)], "writes": [path("/app", 1)]});
     assert_eq!(top.json(), wanted);
     let server = Running::start(&[], "");
-    assert_eq!(get(server.server().admin_address().unwrap(), "/top_paths").status, 404);
+    assert_eq!(
+        administer(server.server().admin_address().unwrap(), "GET", "/top_paths", b"").status,
+        404
+    );
 }

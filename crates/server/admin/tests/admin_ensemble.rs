@@ -10,12 +10,9 @@ use serde_json::{Value, json};
 use server::{Server, Version};
 use tempfile::TempDir;
 use testkit::client::{Client, Hello, TIMEOUT, request};
-use testkit::http::{ask, get};
+use testkit::http::{administer, get};
 use testkit::poll::wait_until;
 use testkit::process::{four_letter_word, free_port};
-
-/// The root of a new tree has an open ACL, but the command still requires credentials.
-const ANYBODY: (&str, &str) = ("Authorization", "digest any:body");
 
 /// Two voters and an observer, in this process.
 struct Ensemble {
@@ -263,7 +260,7 @@ fn a_follower_tells_its_local_sessions_from_others() {
 fn a_member_is_not_restored_while_others_run() {
     let ensemble = Ensemble::start("");
     let admin = ensemble.servers[0].admin_address().unwrap();
-    let refused = ask(admin, "POST", "/commands/restore", &[ANYBODY], b"a snapshot");
+    let refused = administer(admin, "POST", "/commands/restore", b"a snapshot");
     assert_eq!(refused.status, 409);
     let sentence = refused.json()["error"].as_str().unwrap().to_owned();
     assert!(sentence.starts_with("a running ensemble cannot be restored: "), "{sentence}");
@@ -286,7 +283,7 @@ fn the_log_is_replayed_as_far_as_commit_log_count_says() {
         (0..700).for_each(|_| drop(client.receive_reply().unwrap()));
         let admin = ensemble.servers[leader - 1].admin_address().unwrap();
         let path = "/commands/snapshot?streaming=false";
-        assert_eq!(ask(admin, "GET", path, &[ANYBODY], b"").status, 200);
+        assert_eq!(administer(admin, "GET", path, b"").status, 200);
         ensemble.servers.push(launch(&ensemble.folder, 3));
         wait_until("the observer is back", || ensemble.is_ready(3));
         assert_eq!(ensemble.ask(leader, "monitor")[by], before + 1, "{count}");

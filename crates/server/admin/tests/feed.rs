@@ -17,7 +17,13 @@ struct Response {
 }
 
 impl Response {
+    /// As an administrator, whom ACLs restrict like any client.
     fn open(server: &Running, query: &str, headers: &str) -> Self {
+        let token = http::token(server.server().admin_address().unwrap());
+        Self::open_without_token(server, query, &format!("{}: {token}\r\n{headers}", http::TOKEN))
+    }
+
+    fn open_without_token(server: &Running, query: &str, headers: &str) -> Self {
         let mut socket = TcpStream::connect(server.server().admin_address().unwrap()).unwrap();
         socket.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
         let request = format!("GET /changes?{query} HTTP/1.0\r\n{headers}\r\n");
@@ -177,11 +183,11 @@ fn a_lagging_feed_does_not_send_what_was_hidden_meanwhile() {
 #[test]
 fn required_authentication_applies() {
     let flags = "-Dzookeeper.enforce.auth.enabled=true -Dzookeeper.enforce.auth.schemes=digest";
-    let server = Running::start(&[], flags);
+    let server = Running::start(&["oxkeeper.admin.openData=true"], flags);
     for (header, status) in [("", 401), ("ip", 401), ("Bearer x", 401), ("digest a:b", 200)] {
         let header =
             if header.is_empty() { String::new() } else { format!("Authorization: {header}\r\n") };
-        assert_eq!(Response::open(&server, "", &header).status, status, "{header}");
+        assert_eq!(Response::open_without_token(&server, "", &header).status, status, "{header}");
     }
 }
 

@@ -88,6 +88,7 @@ fn a_certificate_authenticates_if_the_trust_store_for_clients_has_its_authority(
         let lines = [
             "admin.forceHttps=true",
             "admin.needClientAuth=true",
+            "oxkeeper.admin.openRoot=true",
             "authProvider.1=org.apache.zookeeper.server.auth.X509AuthenticationProvider",
             &format!("ssl.trustStore.location={}", trusted.text("ca.pem")),
         ];

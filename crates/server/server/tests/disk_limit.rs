@@ -93,8 +93,14 @@ fn a_slow_reader_of_the_logs_gets_all_of_them() {
     };
     write(60);
     // Much more than the sockets hold.
-    let mut feed = TcpStream::connect(server.server().admin_address().unwrap()).unwrap();
-    feed.write_all(b"GET /changes?since=0x0&data=true HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").unwrap();
+    let admin = server.server().admin_address().unwrap();
+    let mut feed = TcpStream::connect(admin).unwrap();
+    let token = format!("{}: {}", testkit::http::TOKEN, testkit::http::token(admin));
+    write!(
+        feed,
+        "GET /changes?since=0x0&data=true HTTP/1.1\r\n{token}\r\nConnection: close\r\n\r\n"
+    )
+    .unwrap();
     let mut status = [0; 12];
     feed.read_exact(&mut status).unwrap();
     assert_eq!(&status, b"HTTP/1.1 200");

@@ -2,7 +2,7 @@
 
 use proto::OpCode;
 use testkit::client::{Client, Error, Hello, request};
-use testkit::http::ask;
+use testkit::http::administer;
 use testkit::poll::wait_until;
 
 use crate::common::Running;
@@ -105,7 +105,6 @@ fn quotas_that_are_exceeded() {
 
 #[test]
 fn a_start_from_logs_and_snapshots_that_fail() {
-    const ANYBODY: (&str, &str) = ("Authorization", "digest any:body");
     let mut server = Running::start(&["admin.rateLimiterIntervalInMS=60000000"], "");
     let mut client = server.connect();
     for _ in 0..200 {
@@ -117,7 +116,7 @@ fn a_start_from_logs_and_snapshots_that_fail() {
 
     let snapshot = || {
         let admin = server.server().admin_address().unwrap();
-        ask(admin, "GET", "/commands/snapshot?streaming=false", &[ANYBODY], b"").status
+        administer(admin, "GET", "/commands/snapshot?streaming=false", b"").status
     };
     // Without its folder no file can be made.
     let folder = server.folder().join("data/version-2");

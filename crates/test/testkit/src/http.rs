@@ -3,7 +3,11 @@
 use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
+use std::path::Path;
 use std::time::Duration;
+
+pub use admin_types::token::HEADER as TOKEN;
+use admin_types::token::{FILE_NAME, Location};
 
 /// A complete response.
 #[derive(Debug)]
@@ -79,6 +83,23 @@ fn status(head: &str) -> Option<u16> {
 /// As [`ask`], for a GET without headers.
 pub fn get(address: SocketAddr, path: &str) -> Answer {
     ask(address, "GET", path, &[], b"")
+}
+
+/// The value of the header [`TOKEN`] for the server whose `version-2` this is.
+pub fn token_in(dir: &Path) -> String {
+    let line = std::fs::read_to_string(dir.join(FILE_NAME)).unwrap();
+    line.trim_end().split_once(": ").unwrap().1.to_owned()
+}
+
+/// The value of the header [`TOKEN`] for the server that has this admin port.
+pub fn token(address: SocketAddr) -> String {
+    let ports = net::Ports::parse(get(address, net::Ports::ROUTE).text()).unwrap();
+    token_in(&Location::parse(&ports.token.unwrap()).unwrap().dir)
+}
+
+/// As [`ask`], with the server's token as the only header.
+pub fn administer(address: SocketAddr, method: &str, path: &str, body: &[u8]) -> Answer {
+    ask(address, method, path, &[(TOKEN, &token(address))], body)
 }
 
 /// Sends a request, and reads until the server closes the connection.

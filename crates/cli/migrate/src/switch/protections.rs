@@ -59,6 +59,9 @@ pub(super) fn notes(config: &Config) -> Vec<String> {
         let port = config.admin.port;
         notes.push(format!("note: Java opens the admin port {port} to other machines, unless admin.serverAddress is set"));
     }
+    if config.admin.enabled && !config.admin.open_root {
+        notes.push("note: from 3.9 on, Java's admin commands snapshot and restore admit whoever has all permissions on /".to_owned());
+    }
     notes
 }
 

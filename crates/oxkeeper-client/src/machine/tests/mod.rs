@@ -13,6 +13,7 @@ use proto::{
 };
 
 use super::{Call, Input, Machine, OnReply, Output, Settings, Watched, WatcherId};
+use crate::machine::Logins;
 use crate::path::Chroot;
 use crate::security::SaslClient;
 use crate::{Event, Server, State};

@@ -20,7 +20,7 @@ fn start(options: EnsembleOptions) -> (Ensemble, Http) {
         .config_of(1, "oxkeeper.console", "read-write");
     let mut ensemble = options.start().unwrap();
     ensemble.wait_until_all_serve().unwrap();
-    (ensemble, Http::new(port))
+    (ensemble, Http::administrator(port))
 }
 
 async fn members(http: &Http) -> Vec<Value> {

@@ -9,6 +9,7 @@ use testkit::poll::wait_until_async;
 
 use super::{ALICE, Fixture, acl, column, lines, list, private, str_of};
 
+const OPEN_DATA: (&str, &str) = ("oxkeeper.admin.openData", "true");
 const WRITABLE: (&str, &str) = ("oxkeeper.console", "read-write");
 
 #[tokio::test]
@@ -52,7 +53,7 @@ async fn acls_hide_nodes_in_every_route() {
     }
     assert_eq!(alice.get("/api/node?path=/app/vault").await["data"], "secret 1");
 
-    // With an open root everybody is an administrator, which must not reveal what was private.
+    // An administrator must not learn what was private either.
     alice.ok("DELETE /api/node?path=/app&version=-1&recursive=true", "").await;
     let undelete = "POST /api/undelete?path=/app&dry_run=true";
     anyone.refuses(undelete, "", "403 no_permission").await;
@@ -72,8 +73,10 @@ async fn a_subtree_whose_top_cannot_be_deleted_stays_whole() {
 
 #[tokio::test]
 async fn required_authentication_covers_every_route() {
-    let enforced = [("enforce.auth.enabled", "true"), ("enforce.auth.schemes", "digest")];
-    let Fixture { http, server: _server } = &Fixture::start(&enforced);
+    let enforced =
+        [("enforce.auth.enabled", "true"), ("enforce.auth.schemes", "digest"), OPEN_DATA];
+    let fixture = Fixture::start(&enforced);
+    let http = fixture.http.anonymous();
     let session = http.get("/api/session").await;
     assert_eq!(
         (&session["sign_in_required"], &session["administrator"]),
@@ -108,23 +111,24 @@ async fn sessions_and_actions_need_an_administrator() {
     let fixture =
         Fixture::start(&[WRITABLE, ("IPAuthenticationProvider.usexforwardedfor", "true")]);
     let (http, transfer) = (&fixture.http, "POST /api/transfer-leader");
-    let remote = http.with("x-forwarded-for", "192.0.2.7");
+    let remote = http.anonymous().with("x-forwarded-for", "192.0.2.7");
     remote.signed_in("made:up").refuses(transfer, "", "403 not_administrator").await;
     http.refuses(transfer, "", "409 conflict").await;
 
     let root = acl(&["auth::cdrwa", "world:anyone:r"]);
     fixture.client().await.set_acl("/", &root, None).await.unwrap();
-    for stranger in [http.clone(), http.signed_in("made:up")] {
+    let anonymous = http.anonymous();
+    for (stranger, status) in [(anonymous.signed_in("made:up"), 403), (anonymous.clone(), 401)] {
         assert_eq!(stranger.get("/api/session").await["administrator"], false);
         let reads = ["GET /api/clients", "GET /api/client?session=0x1", "GET /api/doctor"];
         for line in
             [&reads[..], &[transfer, "PUT /api/limits", "POST /api/undelete?path=/a"]].concat()
         {
-            stranger.refuses(line, "", "403 not_administrator").await;
+            stranger.refuses(line, "", &format!("{status} not_administrator")).await;
         }
     }
     remote.signed_in(ALICE).refuses(transfer, "", "403 not_administrator").await;
-    http.signed_in(ALICE).refuses(transfer, "", "409 conflict").await;
+    anonymous.signed_in(ALICE).refuses(transfer, "", "403 not_administrator").await;
 }
 
 #[tokio::test]
@@ -133,7 +137,8 @@ async fn the_callers_address_and_name_reach_acls_limits_and_the_audit_log() {
         [WRITABLE, ("IPAuthenticationProvider.usexforwardedfor", "true"), ("audit.enable", "true")];
     let more = [("maxClientCnxns", "3"), ("oxkeeper.admin.openRoot", "true")];
     let fixture = Fixture::start(&[&settings[..], &more].concat());
-    let (local, remote) = (&fixture.http, fixture.http.with("x-forwarded-for", "192.0.2.7"));
+    let local = fixture.http.anonymous();
+    let remote = local.with("x-forwarded-for", "192.0.2.7");
     let alice = remote.signed_in(ALICE);
     alice.ok("POST /api/node?path=/a", json!({ "acl": ["ip:192.0.2.0/24:cdrwa"] })).await;
     local.refuses("GET /api/node?path=/a", "", "403 no_permission").await;
@@ -154,7 +159,7 @@ async fn the_callers_address_and_name_reach_acls_limits_and_the_audit_log() {
     let lift = json!({ "address": "192.0.2.7" });
     let root = json!({ "acl": ["world:anyone:r", "ip:127.0.0.1:cdrwa"], "version": -1 });
     local.ok("PUT /api/acl?path=/", root).await;
-    remote.refuses("PUT /api/limits", &lift, "403 not_administrator").await;
+    remote.refuses("PUT /api/limits", &lift, "401 not_administrator").await;
     let root = json!({ "acl": ["world:anyone:cdrwa", "ip:192.0.2.7:cdrwa"], "version": -1 });
     local.ok("PUT /api/acl?path=/", root).await;
     let lifted = remote.ok("PUT /api/limits", lift).await;
@@ -194,7 +199,7 @@ async fn a_certificate_is_an_identity_if_clients_may_use_it() {
             lines(&String::from_utf8(curl.output().unwrap().stdout).unwrap())
         };
         let created = curl("/api/node?path=/a", &["-d", r#"{"acl":["auth::r"]}"#]);
-        assert_eq!(column(&created, "code"), json!([(!is_known).then_some("bad_request")]));
+        assert_eq!(column(&created, "code"), json!([(!is_known).then_some("not_signed_in")]));
         let node = curl("/api/node?path=/a", &[]);
         assert_eq!(str_of(&node[0]["acl"][0]).starts_with("x509:CN="), is_known, "{node:?}");
     }

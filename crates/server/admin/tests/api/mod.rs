@@ -18,8 +18,9 @@ use client::{AclList, Client, NewNode};
 use ops::subtree;
 use reqwest::{Method, RequestBuilder, Response};
 use serde_json::{Value, json};
+use testkit::http::{TOKEN, token};
 use testkit::java::{ServerKind, ServerOptions};
-use testkit::process::{ServerProcess, free_port};
+use testkit::process::{ServerProcess, free_port, loopback};
 
 /// Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -41,6 +42,16 @@ impl Http {
         let builder = reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(TIMEOUT);
         let http = builder.redirect(reqwest::redirect::Policy::none()).build().unwrap();
         Http { http, port, headers: Vec::new() }
+    }
+
+    /// A caller with the token of the running server.
+    fn administrator(port: u16) -> Self {
+        Http::new(port).with(TOKEN, &token(loopback(port)))
+    }
+
+    /// A caller of the same port without credentials.
+    fn anonymous(&self) -> Self {
+        Http::new(self.port)
     }
 
     fn with(&self, name: &'static str, value: &str) -> Self {
@@ -119,7 +130,7 @@ impl Fixture {
         let options = ServerOptions::new().property("zookeeper.admin.enableServer", true);
         let options = options.config("admin.serverPort", port).config("forceSync", "no");
         let options = settings.iter().fold(options, |it, (key, value)| it.config(key, value));
-        Fixture { server: options.start(ServerKind::Ox).unwrap(), http: Http::new(port) }
+        Fixture { server: options.start(ServerKind::Ox).unwrap(), http: Http::administrator(port) }
     }
 
     async fn client(&self) -> Client {

@@ -47,6 +47,7 @@ async fn members_are_asked_over_tls() {
     let is_ready =
         async || http.request("GET /readyz").send().await.is_ok_and(|it| it.status() == 200);
     wait_until_async("server 1 serves", is_ready).await;
+    let http = Http::administrator(admin);
     wait_until_async("server 2 tells its counters", async || {
         http.get("/api/ensemble").await["members"][1]["counters"]["memory_bytes"].is_u64()
     })
