@@ -385,7 +385,7 @@ impl Banner {
             && let Ok(link) = server.handle().browsers().link(&[token_id()], Instant::now())
         {
             return format!(
-                "  Console         {origin}{}\n  Another link    oxkeeper console --admin {admin}\n",
+                "  Console         {origin}{}\n  Sign in         oxkeeper console --admin {admin}\n",
                 link.target
             );
         }
