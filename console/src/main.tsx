@@ -1,10 +1,10 @@
 import { render } from "preact";
 import { followLink, isLink } from "./api/link";
-import { showAddress } from "./router";
+import { showAddress, shownHash } from "./router";
 import { App } from "./shell/app";
 
 async function onAddress(): Promise<void> {
-  if (isLink()) await followLink();
+  if (isLink()) await followLink(shownHash);
   showAddress();
 }
 

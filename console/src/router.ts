@@ -18,7 +18,8 @@ function currentRoute(): Route {
 }
 
 export const route = new Store(currentRoute());
-let shownHash = location.hash;
+/** The fragment of the view that is shown. */
+export let shownHash = "#/";
 
 /** Asked before the view is left while it holds typed text. */
 export const mayLeave = new Store<(() => boolean) | undefined>(undefined);

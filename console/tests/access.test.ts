@@ -29,14 +29,15 @@ test("a role and a user are added, and access control is enabled after its plan"
   await confirm(page, "Add");
   // With all capabilities, she may also set any ACL.
   await expect(fact(card(page, "Explain"), "Permissions")).toHaveText("readadmin");
-  expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
+  expect(await page.evaluate(() => Object.keys(sessionStorage))).toEqual(["oxkeeper.session"]);
 
   await button(page, "Enable").click();
   await expect(dialog).toContainText("protects /app");
   expect(await cluster.api("GET", "access")).toMatchObject({ mode: "disabled" });
   await confirm(page, "Enable");
-  // The server's own machine is no administrator any more.
-  await expect(page.getByText("This needs an administrator.")).toBeVisible();
+  await expect(fact(card(page, "Access control"), "Protected paths")).toContainText("/app");
+  await button(page, "Sign out").click();
+  await expect(page.getByText("Sign-in required.")).toBeVisible();
 
   await expect(cluster.shell(["get", "/app/db"])).rejects.toThrow();
   await signIn(page, ALICE);

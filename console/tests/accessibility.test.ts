@@ -42,5 +42,8 @@ test("axe-core finds no violation in any view or dialog, light or dark", async (
   await cluster.kill(cluster.server(1));
   await expect(page.locator("main > .outdated")).toBeVisible();
   await check("outdated");
+  cluster.start(cluster.server(1));
+  await expect(page.getByText("Sign-in required.")).toBeVisible();
+  await check("signed out");
   expect(found).toEqual([]);
 });

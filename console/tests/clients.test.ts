@@ -1,4 +1,4 @@
-import { button, card, confirm, expect, fact, row, test } from "./support/fixtures";
+import { button, card, confirm, expect, fact, row, signInByLink, test } from "./support/fixtures";
 
 test("shows a session of another server with its identity, ephemerals and watches", async ({
   page,
@@ -101,6 +101,7 @@ test("sets the threshold, and shows a slow request with its path, client and sta
   const cluster = await launch();
   await cluster.create("/slow");
   await cluster.run(["limit", "set", "--path", "/slow", "--writes", "2"]);
+  await signInByLink(page, await cluster.link(cluster.server(2)));
   await page.goto(cluster.url("clients", { rows: "200" }, cluster.server(2)));
   const slowest = card(page, "Slowest requests");
   await button(slowest, "Change the threshold").click();

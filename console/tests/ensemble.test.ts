@@ -1,6 +1,7 @@
 import type { Page } from "@playwright/test";
 import type { Figures } from "../src/api/types";
-import { button, card, confirm, expect, row, test } from "./support/fixtures";
+import { SUPER } from "./support/cluster";
+import { button, card, confirm, expect, row, signIn, test } from "./support/fixtures";
 
 function member(page: Page, id: number) {
   return row(page.getByRole("table", { name: "Servers" }), `Server ${id}`);
@@ -80,7 +81,7 @@ test("carries on through a killed leader, a lost quorum and the death of its own
   page,
   launch,
 }) => {
-  const cluster = await launch();
+  const cluster = await launch({ signedOut: true });
   await cluster.create("/app", "one");
   const leader = await cluster.leader();
   const [own, other] = cluster.servers.filter((server) => server !== leader);
@@ -89,6 +90,8 @@ test("carries on through a killed leader, a lost quorum and the death of its own
 
   // The leader dies while a value is being edited.
   await page.goto(cluster.url("tree", { path: "/app" }, own));
+  // Unlike a link's session, a password outlasts a restart.
+  await signIn(page, SUPER);
   await button(page, "Edit").click();
   await page.getByRole("dialog").getByLabel("Value").fill("two");
   await cluster.kill(leader);

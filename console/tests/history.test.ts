@@ -1,4 +1,4 @@
-import { button, card, confirm, expect, fact, row, test } from "./support/fixtures";
+import { button, card, confirm, expect, fact, row, signIn, signInByLink, test } from "./support/fixtures";
 
 test("follows the change feed, and misses nothing during a pause", async ({ page, cluster }) => {
   await cluster.create("/feed");
@@ -42,6 +42,26 @@ test("compares any two versions of a node, and restores one", async ({ page, clu
   await expect(card(page, "Value of version 4")).toBeVisible();
   expect((await cluster.node("/versions")).data).toBe('{"timeout":20,"mode":"a"}');
   await expect(row(page, "created")).toContainText("super 127.0.0.1");
+});
+
+test("past values are not shown to a user who is no administrator", async ({ page, launch }) => {
+  const cluster = await launch({ size: 1, signedOut: true });
+  const bob = { user: "bob", password: "secret" };
+  await cluster.addUser(bob);
+  await cluster.create("/db", "the old password");
+  await cluster.shell(["set", "/db", "removed"]);
+  await page.goto(cluster.url("tree", { path: "/db" }));
+  await signIn(page, bob);
+  await expect(page.getByTestId("value")).toHaveText("removed");
+  await page.getByRole("link", { name: "Versions", exact: true }).click();
+  await expect(card(page, "Versions")).toContainText("This needs an administrator.");
+  await expect(page.getByRole("main")).not.toContainText("the old password");
+  await button(page, "Changes").click();
+  await expect(row(page, "value set")).toContainText("/db");
+
+  await button(page, "Versions").click();
+  await page.goto(await cluster.link());
+  await expect(page.getByTestId("diff")).toContainText("the old password");
 });
 
 test("shows a recursive delete as one row, and undeletes it", async ({ page, cluster }) => {
@@ -107,6 +127,7 @@ test.describe("east of Greenwich", () => {
     // The time fields have whole seconds.
     await expect.poll(() => Math.floor(Date.now() / 1000)).toBeGreaterThan(first / 1000);
     await cluster.shell([], "addauth digest alice:x\ncreate /who/a\nset /who/a 1\n");
+    await signInByLink(page, await cluster.link(cluster.server(2)));
     await page.goto(cluster.url("history", { path: "/who" }, cluster.server(2)));
     const shown = page.locator('[data-title="Path"]');
     await expect(row(page, "value set")).toContainText("alice 127.0.0.1");

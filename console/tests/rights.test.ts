@@ -1,19 +1,18 @@
 import { execFileSync } from "node:child_process";
-import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import { SUPER } from "./support/cluster";
+import { onlyFor, SUPER } from "./support/cluster";
 import { button, card, confirm, expect, row, signIn, test, treeItem } from "./support/fixtures";
 
 const ALICE = { user: "alice", password: "pässword:密码" };
-const ALICE_ONLY = [
-  `digest:alice:${createHash("sha1").update(`alice:${ALICE.password}`).digest("base64")}:cdrwa`,
-];
+const ALICE_ONLY = onlyFor(ALICE);
+const BOB = { user: "bob", password: "secret" };
 
 test("a user without rights sees and changes nothing protected, and is told why", async ({
   page,
   launch,
 }) => {
-  const cluster = await launch();
+  const cluster = await launch({ signedOut: true });
+  for (const login of [ALICE, BOB]) await cluster.addUser(login);
   await cluster.create("/public", "a treasure map", ["world:anyone:r"]);
   await cluster.create("/private", "treasure", ALICE_ONLY);
   await cluster.create("/private/treasure", "gold", ALICE_ONLY);
@@ -21,13 +20,14 @@ test("a user without rights sees and changes nothing protected, and is told why"
   const main = page.getByRole("main");
 
   await page.goto(cluster.url("tree", { path: "/private" }));
-  await signIn(page, { user: "alice", password: "wrong" });
+  await signIn(page, BOB);
   await expect(main.getByText("An ACL does not allow this")).toBeVisible();
   await expect(treeItem(page, "No permission.")).toBeVisible();
 
   await page.goto(cluster.url("tree", { q: "treasure", path: "/public" }));
   await expect(card(page, "Search results").getByRole("listitem")).toHaveText([/^\/public/]);
-  await expect(page.getByText("1 subtree could not be read.")).toBeVisible();
+  // The other one holds the stored users.
+  await expect(page.getByText("2 subtrees could not be read.")).toBeVisible();
   await button(page, "Edit").click();
   await button(page, "Save").click();
   await expect(page.getByRole("alert")).toContainText("No permission.");
@@ -97,7 +97,8 @@ test("a read-only console with required authentication and no change feed says s
     "enforce.auth.enabled": "true",
     "enforce.auth.schemes": "digest",
   };
-  const cluster = await launch({ size: 1, settings });
+  const cluster = await launch({ size: 1, settings, signedOut: true });
+  await cluster.addUser(ALICE);
   await page.goto(cluster.url("tree"));
   await expect(page.getByText("Sign-in required.")).toBeVisible();
   await signIn(page, ALICE);
@@ -131,7 +132,7 @@ test("a client certificate is an identity without signing in", async ({ browser,
     "admin.needClientAuth": "true",
     "authProvider.x509": "org.apache.zookeeper.server.auth.X509AuthenticationProvider",
   };
-  const cluster = await launch({ size: 1, settings });
+  const cluster = await launch({ size: 1, settings, signedOut: true });
   await cluster.create("/carol", "hers", ["x509:CN=carol:r"]);
 
   const origin = `https://${cluster.server(1).admin}`;

@@ -1,5 +1,13 @@
 import { createServer, request } from "node:http";
-import { button, expect, expectNoOverflow, test, treeItem } from "./support/fixtures";
+import {
+  answerQuestion,
+  button,
+  confirm,
+  expect,
+  expectNoOverflow,
+  test,
+  treeItem,
+} from "./support/fixtures";
 import { freePort } from "./support/ports";
 
 test("the tree and its dialogs work by keyboard alone", async ({ page, cluster }) => {
@@ -36,6 +44,36 @@ test("the tree and its dialogs work by keyboard alone", async ({ page, cluster }
   await button(page, "New child").press("Enter");
   await page.keyboard.type("typed\n");
   await expect(treeItem(page, "typed")).toHaveAttribute("aria-selected", "true");
+});
+
+test("Back during an edit asks, and keeps the text if that is refused", async ({ page, cluster }) => {
+  await cluster.create("/back", "stored");
+  await page.goto(cluster.url("locks", { path: "/back" }));
+  const value = page.getByRole("dialog").getByLabel("Value");
+  const edit = async (text: string) => {
+    await page.goto(cluster.url("tree", { path: "/back" }));
+    await button(page, "Edit").click();
+    await expect(page.locator(".cm-editor")).toBeVisible();
+    await value.fill(text);
+    await page.keyboard.press("Escape");
+    await expect(page.getByText("Your changes are not saved.")).toBeVisible();
+  };
+  const back = () => page.evaluate(() => history.back());
+
+  await edit("kept");
+  for (const _ of ["once", "again"]) {
+    expect(await answerQuestion(page, "dismiss", back)).toContain("Discard them?");
+    await expect(page).toHaveURL(/#\/tree\?path=%2Fback$/);
+    await expect(value).toHaveText("kept");
+  }
+  await confirm(page, "Save");
+  await page.goBack();
+  await expect(page).toHaveTitle(/^Locks/);
+
+  await edit("discarded");
+  await answerQuestion(page, "accept", back);
+  await expect(page).toHaveTitle(/^Locks/);
+  expect((await cluster.node("/back")).data).toBe("kept");
 });
 
 test.describe("on a Chinese phone in the dark", () => {
@@ -112,6 +150,9 @@ test("works behind a proxy with a path prefix", async ({ page, cluster }) => {
   await new Promise<void>((resolve) => proxy.listen(port, "127.0.0.1", resolve));
   try {
     await page.goto(`http://127.0.0.1:${port}/zk/`);
+    await expect(page.getByText("Sign-in required.")).toBeVisible();
+    await page.goto((await cluster.link()).replace(cluster.server(1).admin, `127.0.0.1:${port}/zk`));
+    await expect(button(page, "Sign out")).toBeVisible();
     await page.getByRole("link", { name: "Tree" }).click();
     await treeItem(page, "proxied").click();
     await expect(page.getByTestId("value")).toHaveText("through");

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { button, card, confirm, expect, fact, test, treeItem } from "./support/fixtures";
+import { button, card, confirm, expect, fact, signInByLink, test, treeItem } from "./support/fixtures";
 
 test("browses lazily and in pages, and every node has a URL", async ({ page, cluster }) => {
   await cluster.create("/browse/closed/inner");
@@ -168,6 +168,7 @@ test("exports a subtree and imports it elsewhere", async ({ page, cluster }) => 
 
 test("changes made at another server appear live", async ({ page, cluster }) => {
   await cluster.create("/live", "before");
+  await signInByLink(page, await cluster.link(cluster.server(2)));
   await page.goto(cluster.url("tree", { path: "/live" }, cluster.server(2)));
   await expect(page.getByText("Live", { exact: true })).toBeVisible();
   await expect(page.getByTestId("value")).toHaveText("before");

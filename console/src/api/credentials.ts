@@ -18,8 +18,11 @@ function keptForTab(key: string): Store<string | null> {
 export const authorization = keptForTab("oxkeeper.authorization");
 /** The secret that a link of `oxkeeper console` has given this tab. */
 export const linkSession = keptForTab("oxkeeper.session");
+/** Why this tab has no session from a link, if it has had a link. */
+export const linkProblem = new Store<"linkFailed" | "linkEnded" | undefined>(undefined);
 
 export function signIn(user: string, password: string): void {
+  linkProblem.set(undefined);
   authorization.set(`Basic ${toBase64(fromText(`${user}:${password}`))}`);
 }
 
@@ -31,6 +34,7 @@ export function forgetPassword(): void {
 export function signOut(): void {
   forgetPassword();
   linkSession.set(null);
+  linkProblem.set(undefined);
 }
 
 /** The headers that say who the user is. */

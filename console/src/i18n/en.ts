@@ -51,6 +51,7 @@ export const en = {
     anyPassword:
       "A wrong password gives an identity without rights. With access control, it fails for a known user.",
     linkFailed: "This link was used, or has expired. Run oxkeeper console for a new one.",
+    linkEnded: "Your session has ended. Run oxkeeper console for a new link.",
     certificate:
       "A client certificate needs no sign-in: open the console over HTTPS and choose it in the browser.",
     unencrypted: "This connection is not encrypted. Others on the network can read the password.",

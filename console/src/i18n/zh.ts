@@ -46,6 +46,7 @@ export const zh: Messages = {
     password: "密码",
     anyPassword: "密码错误时，得到的身份没有权限；启用访问控制后，已知用户的密码错误会导致登录失败。",
     linkFailed: "此链接已使用或已过期。请运行 oxkeeper console 获取新链接。",
+    linkEnded: "会话已结束。请运行 oxkeeper console 获取新链接。",
     certificate: "使用客户端证书无需登录：通过 HTTPS 打开控制台，并在浏览器中选择证书。",
     unencrypted: "此连接未加密，网络上的其他人可以看到密码。",
   },

@@ -1,8 +1,8 @@
 import type { ComponentType } from "preact";
-import { useEffect, useErrorBoundary, useMemo } from "preact/hooks";
-import { authorization, linkSession } from "../api/credentials";
+import { useEffect, useErrorBoundary, useMemo, useRef } from "preact/hooks";
+import { authorization, linkProblem, linkSession } from "../api/credentials";
 import { ApiError, get } from "../api/http";
-import { linkFailed } from "../api/link";
+import { dropEndedSession } from "../api/link";
 import { type QueryResult, useQuery } from "../api/query";
 import type { Session } from "../api/types";
 import { Announcement } from "../components/announcement";
@@ -10,7 +10,7 @@ import { explain, Loading, Notice, Placeholder, Unavailable } from "../component
 import { t } from "../i18n";
 import { useStore } from "../lib/store";
 import { language, theme } from "../preferences";
-import { href, type Parameters, type Route, route, type View } from "../router";
+import { href, mayLeave, type Parameters, type Route, route, type View } from "../router";
 import { SessionContext } from "../session";
 import { AccessView } from "../views/access/view";
 import { ClientsView } from "../views/clients/view";
@@ -40,21 +40,24 @@ export function App() {
   useStore(theme);
   const current = useStore(route);
   const credentials = `${useStore(authorization)} ${useStore(linkSession)}`;
-  const hasLinkFailed = useStore(linkFailed);
+  const problem = useStore(linkProblem);
+  const holdsText = useStore(mayLeave) !== undefined;
   const dialogOpen = useStore(signingIn);
   const polled = useQuery(
     [credentials],
     () => get<Session>("session", {}, AbortSignal.timeout(PATIENCE_MS)),
     POLL_MS,
   );
-  // A link's session ends with a restart of the server, and must not keep a password from working then.
   useEffect(() => {
-    if (polled.error?.code === "session_ended") linkSession.set(null);
+    if (polled.error?.code === "session_ended") dropEndedSession();
   }, [polled.error]);
   // No failed poll may remove the view, which can hold typed text.
   const known = useMemo<{ session?: Session }>(() => ({}), [credentials]);
   known.session = polled.data ?? known.session;
   const session = { ...polled, data: known.session };
+  // Nor may the end of a link's session, or the next link.
+  const shown = useRef({ credentials, session });
+  if (!holdsText) shown.current = { credentials, session };
   const title = current.view ? t.views[current.view] : t.shell.noSuchView;
   useEffect(() => {
     document.title = `${title} · Oxkeeper`;
@@ -68,9 +71,13 @@ export function App() {
       <Header view={current.view} session={session.data} />
       <main tabIndex={-1} class="stack">
         <h1 class="unseen">{title}</h1>
-        {hasLinkFailed && !session.data?.administrator && <Notice tone="warn">{t.signIn.linkFailed}</Notice>}
+        {problem && !session.data?.administrator && <Notice tone="warn">{t.signIn[problem]}</Notice>}
         {session.data && <Outage session={session.data} error={session.error} />}
-        <Content key={`${current.view} ${credentials}`} current={current} session={session} />
+        <Content
+          key={`${current.view} ${shown.current.credentials}`}
+          current={current}
+          session={shown.current.session}
+        />
       </main>
       {dialogOpen && <SignInDialog onClose={() => signingIn.set(false)} />}
       <Announcement />

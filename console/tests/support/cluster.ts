@@ -1,4 +1,5 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +12,17 @@ import { freePort } from "./ports";
 const PROGRAM = process.env.OXKEEPER_BIN ?? "";
 const JAVA = join(process.env.OXKEEPER_INTEROP_DIR ?? "", "java");
 
-export const SUPER = { user: "super", password: "secret" };
+export interface Login {
+  user: string;
+  password: string;
+}
+
+export const SUPER: Login = { user: "super", password: "secret" };
+
+/** The ACL that admits only this login. */
+export function onlyFor({ user, password }: Login): string[] {
+  return [`digest:${user}:${createHash("sha1").update(`${user}:${password}`).digest("base64")}:cdrwa`];
+}
 
 const SETTINGS = {
   tickTime: "2000",
@@ -90,6 +101,12 @@ export class Cluster {
     if (server.process) await this.stop(server.process, "SIGKILL");
   }
 
+  async restart(server: Server): Promise<void> {
+    await this.kill(server);
+    this.start(server);
+    await this.#untilServing(server);
+  }
+
   async leader(): Promise<Server> {
     let leader: number | null = null;
     await expect(async () => {
@@ -103,6 +120,16 @@ export class Cluster {
   url(view = "", parameters: Record<string, string> = {}, server = this.server(1)): string {
     const query = new URLSearchParams(parameters).toString();
     return `http://${server.admin}/console/#/${view}${query && `?${query}`}`;
+  }
+
+  /** A new link that signs a browser in. */
+  link(server = this.server(1)): Promise<string> {
+    return this.run(["console", "--admin", server.admin]);
+  }
+
+  /** Stores a user who has no role. */
+  async addUser({ user, password }: Login): Promise<void> {
+    await this.run(["user", "add", user, "--password-stdin"], `${password}\n`);
   }
 
   /** A request of the super user to the first running server. */

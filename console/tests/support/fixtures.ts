@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { test as base, expect, type Locator, type Page } from "@playwright/test";
-import { Cluster, type ClusterOptions } from "./cluster";
+import { Cluster, type ClusterOptions, type Login } from "./cluster";
 
 export { expect };
 
@@ -8,21 +8,26 @@ const ASSETS = new URL("../../../crates/server/admin/assets/console/", import.me
 
 /** Chromium logs every failed request of the API, also one that the console expects and explains. */
 function isFailedApiRequest(text: string, url: string): boolean {
-  return text.startsWith("Failed to load resource") && url.includes("/api/");
+  return text.startsWith("Failed to load resource") && /\/api\/|\/sign-in$/.test(url);
 }
 
+/** The pages on which a test is waiting for a question of the browser. */
+const expectingQuestion = new WeakSet<Page>();
+
 interface TestFixtures {
-  /** Starts servers of the test's own. */
-  launch: (options?: ClusterOptions) => Promise<Cluster>;
+  /** The shared servers. The page is signed in to the first by a link. */
+  cluster: Cluster;
+  /** Starts servers of the test's own, and signs the page in to the first by a link unless told not to. */
+  launch: (options?: ClusterOptions & { signedOut?: boolean }) => Promise<Cluster>;
 }
 
 interface WorkerFixtures {
   /** Three servers that tests share, each with its own subtree. */
-  cluster: Cluster;
+  shared: Cluster;
 }
 
 export const test = base.extend<TestFixtures, WorkerFixtures>({
-  cluster: [
+  shared: [
     // biome-ignore lint/correctness/noEmptyPattern: Playwright reads a fixture's dependencies from this pattern
     async ({}, use) => {
       const cluster = new Cluster();
@@ -36,12 +41,18 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
     { scope: "worker" },
   ],
 
+  cluster: async ({ page, shared }, use) => {
+    await signInByLink(page, await shared.link());
+    await use(shared);
+  },
+
   launch: async ({ page }, use) => {
     const clusters: Cluster[] = [];
     await use(async (options) => {
       const cluster = new Cluster();
       clusters.push(cluster);
       await cluster.launch(options);
+      if (!options?.signedOut) await signInByLink(page, await cluster.link());
       return cluster;
     });
     // The page must not go on asking ports that are given up.
@@ -59,6 +70,7 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
       if (failure) problems.push(`${message.text()} at ${message.location().url}`);
     });
     page.on("dialog", (dialog) => {
+      if (expectingQuestion.delete(page)) return undefined;
       if (dialog.type() !== "beforeunload") problems.push(`dialog: ${dialog.message()}`);
       return dialog.accept();
     });
@@ -104,10 +116,29 @@ export async function confirm(page: Page, label: string): Promise<void> {
   await expect(page.getByRole("dialog")).toHaveCount(0);
 }
 
-export async function signIn(
+/** Answers the question that `action` makes the browser ask, and returns it. */
+export async function answerQuestion(
   page: Page,
-  { user, password }: { user: string; password: string },
-): Promise<void> {
+  answer: "accept" | "dismiss",
+  action: () => Promise<unknown>,
+): Promise<string> {
+  expectingQuestion.add(page);
+  const answered = page.waitForEvent("dialog").then(async (dialog) => {
+    await dialog[answer]();
+    return dialog.message();
+  });
+  await action();
+  return answered;
+}
+
+/** Leaves the tab signed in but empty, so that the next address loads the console anew. */
+export async function signInByLink(page: Page, link: string): Promise<void> {
+  await page.goto(link);
+  await expect(page.getByRole("banner").getByRole("button", { name: /^(Sign out|退出登录)$/ })).toBeVisible();
+  await page.goto("about:blank");
+}
+
+export async function signIn(page: Page, { user, password }: Login): Promise<void> {
   await button(page.getByRole("banner"), "Sign in").click();
   await page.getByRole("dialog").getByLabel("User").fill(user);
   await page.getByLabel("Password").fill(password);
