@@ -1,6 +1,8 @@
 # Three servers on one machine; see docs/guide/containers.md.
 #
 #   ZOO_SUPER_PASSWORD=... docker compose -f deploy/compose.yaml up --build --wait
+#
+# The console is at http://localhost:8081/console/. Sign in as `super`, with that password.
 name: oxkeeper
 
 x-environment: &environment

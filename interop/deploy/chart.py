@@ -76,20 +76,29 @@ def life_cycle(release: Release) -> None:
         assert json.loads(restored)["nodes"] >= len(load.checked), restored
 
 
+def status_of(request: urllib.request.Request) -> int:
+    try:
+        return int(HTTP.open(request, timeout=60).status)
+    except urllib.error.HTTPError as error:
+        return error.code
+
+
 def check_admin_port(release: Release) -> None:
     pod = release.node.pods["zk-0"]
     routes = [("POST", "members/transfer-leader"), ("POST", "members/reconfig?leaving=3"), ("GET", "commands/snapshot")]
     for (method, route), credentials in itertools.product(routes, ("ip", "digest made:up", "digest super:wrong")):
         url, headers = f"http://{pod.address}:8080/{route}", {"Authorization": credentials}
-        try:
-            status = HTTP.open(urllib.request.Request(url, headers=headers, method=method), timeout=60).status
-        except urllib.error.HTTPError as error:
-            status = error.code
+        status = status_of(urllib.request.Request(url, headers=headers, method=method))
         assert status == 403, f"{route} with {credentials}: {status}"
     assert pod.container
     for command in ("oxkeeper backup --to /tmp/backup", "zkServer.sh status"):
         code, output = pod.container.execute(*command.split())
         assert code == 0, output
+    # The notes forward this port.
+    code, output = pod.container.execute("oxkeeper", "console")
+    assert code == 0 and "http://localhost:8080/console/#sign-in=" in output, output
+    status = status_of(urllib.request.Request(f"http://{pod.address}:8080/api/node?path=/"))
+    assert status == 401, f"a node without a login: {status}"
 
 
 def first_start_in_any_order(release: Release) -> None:

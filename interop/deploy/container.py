@@ -85,12 +85,12 @@ class Container:
     def log(self) -> str:
         return self._log.read_text()
 
-    def execute(self, *args: str) -> tuple[int, str]:
-        """The exit code and the output, as of `docker exec`."""
+    def execute(self, *args: str, uid: int | None = None) -> tuple[int, str]:
+        """The exit code and the output, as of `docker exec`, or with a uid of `docker exec --user UID:0`."""
         pid = self._first_process()
         assert pid, f"{self.name} has exited:\n{self.log()}"
         command = [program("nsenter"), f"--target={pid}", "--net", "--mount", "--uts", "--pid", "--root", "--wd"]
-        command += [*self._user, *args]
+        command += [*(self._user if uid is None else [f"--setuid={uid}", "--setgid=0"]), *args]
         done = subprocess.run(command, env=self.env, input="", capture_output=True, text=True, timeout=120)
         return done.returncode, done.stdout + done.stderr
 

@@ -170,6 +170,23 @@ def a_healthy_container_warns_of_nothing(engine: Engine) -> None:
     stop(server)
 
 
+def only_its_user_and_root_administer_without_a_login(engine: Engine) -> None:
+    server = engine.start("token", {}, {})
+    engine.wait_healthy(server, ["CMD", "zkServer.sh", "status"])
+    expect(server, "oxkeeper create /app value")
+    for uid, is_administrator in ((None, True), (0, True), (1234, False)):
+        for command in (f"backup --to /tmp/backup-{uid}", "top --once", "console"):
+            code, output = server.execute("oxkeeper", *command.split(), uid=uid)
+            is_refused = code != 0 and "administrator" in output
+            assert code == 0 if is_administrator else is_refused, f"{command} as {uid}: {code}, {output}"
+    for route in ("api/node?path=/app", "changes?path=/"):
+        expect(server, f"! wget -qO- 'http://localhost:8080/{route}'", "401")
+    token = (server.execute("cat", "/data/version-2/oxkeeper.token")[1]).strip()
+    expect(server, f"wget -qO- --header '{token}' 'http://localhost:8080/api/node?path=/app'", '"value"')
+    assert token.split()[1] not in server.log() and "sign-in=" not in server.log(), server.log()
+    stop(server)
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as temporary:
         engine = Engine(sys.argv[1], pathlib.Path(temporary))
@@ -180,6 +197,7 @@ def main() -> None:
             data_of_bitnami_opens_without_a_user,
             a_user_that_openshift_assigns,
             a_healthy_container_warns_of_nothing,
+            only_its_user_and_root_administer_without_a_login,
         ):
             try:
                 test(engine)
