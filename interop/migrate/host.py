@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import shutil
+import socket
 import subprocess
 import time
 
@@ -23,6 +24,11 @@ def shell(line: str) -> str:
 
 def files(folder: pathlib.Path) -> dict[pathlib.Path, int]:
     return {path: path.stat().st_mtime_ns for path in folder.rglob("*") if path.name != "server.out"}
+
+
+def listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 def started(server: Daemon, command: str) -> Daemon:
@@ -78,6 +84,57 @@ def what_would_stop_is_found_and_nothing_is_swapped(folder: pathlib.Path) -> Non
         expect(topics(1).get(topic, False), f"{line}: {topics(1)}")
         server.migrate("swap", code=1, text="nothing was changed")
     expect(server.pid() == pid, "Java was restarted")
+
+
+def admin_findings(server: Daemon) -> dict[str, str]:
+    findings = json.loads(server.migrate("check", "--json"))["findings"]
+    return {it["topic"]: f"{it['what']}; {it['fix']}" for it in findings if it["topic"].startswith("admin")}
+
+
+def a_port_that_the_swap_opens_is_named(folder: pathlib.Path) -> None:
+    server, port = Daemon(folder), peers.free_ports(1)
+    settings = server.config.read_text()
+    # Without this setting, 3.10 has no admin server.
+    server.config.write_text(settings.replace("admin.enableServer=false", f"admin.serverPort={port}"))
+    started(server, server.java_command("3.10"))
+    expect(not listens(port), "Java has an admin server")
+    found = admin_findings(server)
+    expect(list(found) == ["admin port"] and f"opens the admin port {port}" in found["admin port"], str(found))
+    server.migrate("swap")
+    wait_until(lambda: listens(port), "the admin port is open")
+    server.migrate("rollback")
+    server.config.write_text(settings)
+    expect(not admin_findings(server), "a port that stays closed is reported")
+
+
+def the_jobs_that_will_need_a_login_are_named(folder: pathlib.Path) -> None:
+    port = peers.free_ports(1)
+    server = Daemon(folder, f"admin.enableServer=true\nadmin.serverPort={port}\nadmin.rateLimiterIntervalInMS=0\n")
+    settings = server.config.read_text()
+
+    def snapshot(header: str) -> str:
+        url = f"http://127.0.0.1:{port}/commands/snapshot"
+        return shell(f"curl -s --noproxy '*' -o /dev/null -w '%{{http_code}}' -H '{header}' {url}")
+
+    job, token = "Authorization: digest job:any", f"@{server.data}/version-2/oxkeeper.token"
+    started(server, server.java_command())
+    wait_until(lambda: listens(port), "Java's admin port is open")
+    expect(snapshot(job) == "200", "Java refuses the job")
+    found = admin_findings(server)
+    expect("127.0.0.1 only" in found["admin port"], str(found))
+    expect(all(text in found["admin commands"] for text in ("/commands/snapshot", "openRoot", token)), str(found))
+    expect("shed_connections" not in found["admin commands"], "3.9 has no such command")
+    server.migrate("swap")
+    wait_until(lambda: listens(port), "the admin port is open")
+    expect((snapshot(job), snapshot(token)) == ("403", "200"), "the finding is not true")
+
+    server.migrate("rollback")
+    wait_until(lambda: listens(port), "Java's admin port is open")
+    server.config.write_text(f"{settings}oxkeeper.admin.openRoot=true\n")
+    expect("admin commands" not in admin_findings(server), "jobs that go on working are reported")
+    server.migrate("swap")
+    wait_until(lambda: listens(port), "the admin port is open")
+    expect(snapshot(job) == "200", "openRoot does not admit the job")
 
 
 def a_snapshot_that_is_being_rewritten_is_awaited(folder: pathlib.Path) -> None:
@@ -293,6 +350,8 @@ def main() -> None:
         the_examples_work,
         a_renamed_program_finds_its_server,
         what_would_stop_is_found_and_nothing_is_swapped,
+        a_port_that_the_swap_opens_is_named,
+        the_jobs_that_will_need_a_login_are_named,
         a_snapshot_that_is_being_rewritten_is_awaited,
         the_server_keeps_its_user,
         a_supervisor_must_keep_the_flags,
