@@ -288,17 +288,18 @@ const ADMIN_SERVER: &[Entry] = &[
          other hosts need `admin.serverAddress=0.0.0.0`.",
     ),
     (
-        "An open root does not make remote callers administrators",
-        "Java accepts `snapshot` and `restore` from anyone who sends any credentials while `/` is \
-         open, also where clients must authenticate. Oxkeeper needs an \
-         [administrator](security.md#administrators), which on the server's own machine takes no \
-         credentials. A refusal has the additional field `hint`.",
+        "The ACL of / makes nobody an administrator",
+        "Java accepts `snapshot` and `restore`, and in 3.10 `shed_connections`, from anyone with all \
+         permissions on `/`, which by default is anyone who sends any credentials. Oxkeeper needs \
+         an [administrator](security.md#administrators): the super user, a user with a role, or \
+         whoever can read the server's token. `oxkeeper.admin.openRoot=true` lets the ACL of `/` \
+         count again. A refusal has the additional field `hint`.",
     ),
     (
         "The admin port serves znodes",
-        "By default the [console, its API](api.md) and the [change feed](history.md) show what \
-         the caller's ACLs allow. `oxkeeper.console=off` and `oxkeeper.changeFeed=false` disable \
-         them.",
+        "The [console, its API](api.md) and the [change feed](history.md) need a login that the \
+         server can verify, and then show what the caller's ACLs allow. Past values need an \
+         administrator. `oxkeeper.console=off` and `oxkeeper.changeFeed=false` disable them.",
     ),
     (
         "Required authentication covers the admin port",
