@@ -1,6 +1,6 @@
 //! `cargo xtask bench-backup` and `cargo xtask restore-points`.
 
-use std::io::{self, Read, Write};
+use std::io::{self, BufReader};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
@@ -140,7 +140,7 @@ impl Server {
 
     fn command(&self, name: &str) -> Result<Command> {
         let mut command = Command::new(ox_binary()?);
-        command.args([name, "--auth", "ip", "--admin", &loopback(self.admin_port).to_string()]);
+        command.args([name, "--admin", &loopback(self.admin_port).to_string()]);
         Ok(command)
     }
 
@@ -148,15 +148,22 @@ impl Server {
         Ok(Client::connect(self.process.client_addr(), &Hello::default())?)
     }
 
+    /// The body of a successful response to a caller with the server's token. The server must have
+    /// the default data directory.
+    pub fn request(&self, target: &str) -> Result<BufReader<TcpStream>> {
+        let file = self.process.folder().join("data/version-2/oxkeeper.token");
+        let line = fs::read_to_string(file).context("cannot read the server's token")?;
+        let header = line.trim_end().split_once(": ").context("the token is no header")?;
+        let response = testkit::http::open(loopback(self.admin_port), target, &[header], None)?;
+        ensure!(response.status == 200, "{target} answered {}", response.status);
+        Ok(response.body)
+    }
+
     /// The consumer reads until the server is gone.
     fn start_consumer(&self) -> Result<()> {
-        let mut socket = TcpStream::connect(loopback(self.admin_port))?;
-        socket.write_all(b"GET /changes?path=/&follow=true HTTP/1.1\r\nHost: localhost\r\n\r\n")?;
-        let mut status = [0; 12];
-        socket.read_exact(&mut status)?;
-        ensure!(status.ends_with(b"200"), "/changes answered {}", status.escape_ascii());
+        let feed = self.request("/changes?path=/&follow=true")?;
         thread::spawn(move || {
-            io::copy(&mut io::BufReader::with_capacity(256 << 10, socket), &mut io::sink())
+            io::copy(&mut BufReader::with_capacity(256 << 10, feed), &mut io::sink())
         });
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! `cargo xtask bench-console`: how fast a huge node opens, and what an open console costs.
 
-use std::io::{BufRead, BufReader};
-use std::net::{Shutdown, TcpStream};
+use std::io::BufRead;
+use std::net::Shutdown;
 use std::process::{Command, ExitCode, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
@@ -10,7 +10,6 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow, ensure};
 use serde_json::Value;
 use testkit::java::ox_binary;
-use testkit::process::loopback;
 
 use crate::backup::{Server, median, populate};
 use crate::bench::ratio::Ratio;
@@ -113,7 +112,7 @@ fn throughput(server: &Server, period: impl FnOnce() -> Result<()>) -> Result<f6
 
 /// Makes the requests of an open console during `work`.
 fn with_console<T>(server: &Server, work: impl FnOnce() -> Result<T>) -> Result<T> {
-    let feed = request(server, "/api/changes?path=/&follow=true&rate=100")?;
+    let feed = server.request("/api/changes?path=/&follow=true&rate=100")?;
     let socket = feed.get_ref().try_clone()?;
     let (stop, stopped) = channel::<()>();
     thread::scope(|scope| {
@@ -144,12 +143,5 @@ fn poll(server: &Server, stopped: &Receiver<()>) -> Result<()> {
 }
 
 fn get(server: &Server, target: &str) -> Result<Value> {
-    Ok(serde_json::from_reader(request(server, target)?)?)
-}
-
-/// The body of a successful response.
-fn request(server: &Server, target: &str) -> Result<BufReader<TcpStream>> {
-    let response = testkit::http::open(loopback(server.admin_port), target, &[], None)?;
-    ensure!(response.status == 200, "{target} answered {}", response.status);
-    Ok(response.body)
+    Ok(serde_json::from_reader(server.request(target)?)?)
 }
