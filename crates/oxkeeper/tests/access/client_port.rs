@@ -25,7 +25,9 @@ enum Effect {
 /// Gives both nodes and their parents to [`Login::Ordinary`] alone.
 pub fn populate(site: &Site) {
     let mut owner = site.client(Login::Ordinary, Place::Local);
-    let mut administrator = site.client(Login::Super, Place::Local);
+    // The image has no super user.
+    let login = if site.setup == Setup::Image { Login::Token } else { Login::Super };
+    let mut administrator = site.client(login, Place::Local);
     administrator.create("/vault", b"", 0).unwrap();
     administrator.create(PROTECTED, b"", 0).unwrap();
     // A role protects nodes that are open to all.

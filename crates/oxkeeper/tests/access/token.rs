@@ -91,7 +91,7 @@ fn relay(address: &str, port: u16) -> Arc<Mutex<Vec<u8>>> {
             kept.lock().unwrap().extend(&bytes[..count]);
             server.write_all(&bytes[..count])?;
         }
-        server.shutdown(Shutdown::Both)
+        server.shutdown(Shutdown::Write)
     };
     thread::spawn(move || {
         for caller in listener.incoming().flatten() {

@@ -42,7 +42,9 @@ fn log_in(site: &Site, credentials: &str) -> Option<Client> {
 
 #[test]
 fn changes_reach_open_connections_watches_and_feeds() {
-    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let Some(site) = Site::start(Setup::OpenRoot, &["oxkeeper.admin.openData=true"]) else {
+        return;
+    };
     let mut alice = site.client(Login::Ordinary, Place::Remote);
     let mut stranger = site.client(Login::Anonymous, Place::Remote);
     stranger.create("/app", b"", 0).unwrap();
@@ -219,7 +221,7 @@ fn a_stranger_cannot_shut_a_granted_path() {
 
 #[test]
 fn a_dry_run_refuses_nothing_and_names_the_clients() {
-    let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
+    let Some(site) = Site::start(Setup::TrustedOpenRoot, &[]) else { return };
     as_super(&[APP[0], APP[1], "access enable --dry-run --for 0s"]);
     site.client(Login::Anonymous, Place::Remote).create("/app", b"", 0).unwrap();
     assert!(can_read(&mut site.client(Login::Ordinary, Place::Elsewhere), "/app"));
@@ -248,7 +250,7 @@ fn nobody_is_locked_out() {
     oxkeeper("user add admin --role admin --password-stdin < pw").unwrap();
     assert_fails(oxkeeper("access enable"), "--yes");
     oxkeeper(ENABLE).unwrap();
-    assert_fails(oxkeeper("user list"), "only an administrator");
+    assert_fails(oxkeeper("--servers 192.0.2.1:2181 user list"), "only an administrator");
     for line in [
         "user remove admin",
         "role revoke admin --capability backup",
@@ -432,7 +434,7 @@ fn an_acl_names_a_user_without_the_hash_of_its_password() {
 }
 
 #[test]
-fn a_caller_behind_a_proxy_is_not_the_user_of_its_address() {
+fn the_user_of_an_address_has_no_login_for_the_admin_port() {
     let Some(site) = Site::start(Setup::OpenRoot, &[]) else { return };
     as_super(&[
         APP[0],
@@ -442,8 +444,9 @@ fn a_caller_behind_a_proxy_is_not_the_user_of_its_address() {
         ENABLE,
     ]);
     let status = |login, place| site.ask("GET /api/node?path=/app", login, place).status;
-    assert_eq!(status(Login::Anonymous, Place::Local), 200);
-    assert_eq!(status(Login::Anonymous, Place::Proxy), 403);
+    assert!(can_read(&mut site.client(Login::Anonymous, Place::Local), "/app"));
+    assert_eq!(status(Login::Anonymous, Place::Local), 401);
+    assert_eq!(status(Login::Anonymous, Place::Proxy), 401);
     assert_eq!(status(Login::Ordinary, Place::Proxy), 200);
 }
 
@@ -497,13 +500,16 @@ fn events_and_audit_lines_say_who_has_granted_what() {
 
 #[test]
 fn a_user_whom_the_root_names_has_the_right_password_after_disable() {
-    let Some(site) = Site::start(Setup::Roles, &[]) else { return };
+    let Some(site) = Site::start(Setup::Roles, &["oxkeeper.admin.openRoot=true"]) else { return };
     site.close_root();
     as_super(&["user add guest --expires 1h --password-stdin < pw"]);
     assert_fails(try_as_super("access disable"), "passwords expire: guest");
     as_super(&["access disable --yes"]);
     let answer = site.ask("GET /backup/status", Login::Named, Place::Remote);
-    assert!(answer.text().contains("the ACL of / names you"), "{}", answer.text());
-    assert_fails(oxkeeper("--auth digest:ops:other user list"), "only an administrator");
+    assert_eq!(answer.status, 200, "{answer}");
+    assert_fails(
+        oxkeeper("--servers 192.0.2.1:2181 --auth digest:ops:other user list"),
+        "only an administrator",
+    );
     site.expect_line(&["digest:ops", "the password is wrong"]);
 }

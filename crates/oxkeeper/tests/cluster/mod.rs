@@ -11,6 +11,7 @@ use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use serde_json::Value;
 use tempfile::TempDir;
 use testkit::client::{Client, Hello};
+use testkit::http::{TOKEN, token_in};
 use testkit::process::{free_port, loopback};
 
 use crate::program::{oxkeeper, texts};
@@ -139,7 +140,8 @@ impl Cluster {
     pub fn http(&self, id: usize, request: &str, body: &str) -> String {
         let (method, path) = request.split_once(' ').unwrap();
         let address = loopback(self.ports[id - 1][3]);
-        testkit::http::administer(address, method, path, body.as_bytes()).to_string()
+        let token = token_in(&self.folder.path().join(format!("{id}/version-2")));
+        testkit::http::ask(address, method, path, &[(TOKEN, &token)], body.as_bytes()).to_string()
     }
 
     pub fn http_as(&self, id: usize, auth: &str, request: &str, body: &str) -> String {

@@ -77,6 +77,7 @@ fn an_administrators_write_is_an_event_if_it_succeeds_and_says_what_it_changed()
     let cluster = Cluster::start(false);
     cluster.administer(1, "limit set --path /app --writes 5");
     let mut client = cluster.client(1);
+    client.auth("digest", b"super:secret").unwrap();
     client.set_data("/zookeeper/limits", b"", 99).unwrap_err();
     let delete = request::path_version(Some("/zookeeper/limits"), 99);
     client.multi(&[request::Part::new(OpCode::Delete, delete)]).unwrap();

@@ -67,12 +67,7 @@ fn an_ensemble_grows_and_shrinks_without_a_manual_step() {
     let (four, five) = (cluster.line(4), cluster.line(5));
     let via = cluster.leader(1) % 3 + 1;
     // The ACL of /zookeeper/config lets nobody write, and blocks no administrator.
-    let mut operator = cluster.client(via);
-    operator.auth("digest", b"ops:pw").unwrap();
-    let own = [("auth", "", perms::ALL), ("world", "anyone", perms::ALL & !perms::ADMIN)];
-    let own = own.map(|(scheme, id, perms)| Acl { perms, id: Id::new(scheme, id) });
-    operator.call(OpCode::SetAcl, &request::set_acl(Some("/"), Some(&own), -1)).unwrap();
-    let (code, _, err) = cluster.member(via, &["add", &four]);
+    let (code, _, err) = cluster.member(via, &["add", &four, "--auth=digest:super:wrong"]);
     assert!(code == 1 && err.contains("superDigest"), "{err}");
 
     // The first attempt is interrupted while it waits for the server.
@@ -80,10 +75,7 @@ fn an_ensemble_grows_and_shrinks_without_a_manual_step() {
     assert_eq!(code, 124, "{out}{err}");
     (4..=5).for_each(|id| cluster.launch(id, 5));
     assert_eq!(cluster.json(via, &["add", &four, SUPER])["voters"], json!([1, 2, 3, 4]));
-    assert_eq!(
-        cluster.json(1, &["add", &five, "--auth=digest:ops:pw"])["voters"],
-        json!([1, 2, 3, 4, 5])
-    );
+    assert_eq!(cluster.json(1, &["add", &five])["voters"], json!([1, 2, 3, 4, 5]));
     assert_eq!(cluster.json(1, &["add", &five, SUPER])["changed"], false);
 
     // The list outlives a restart with the old variables.

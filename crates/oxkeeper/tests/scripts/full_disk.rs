@@ -108,7 +108,7 @@ fn a_stalled_reader_of_the_logs_does_not_block_writes_under_a_disk_limit() {
     host.root(
         "zkServer.sh stop; echo 4096 131072 131072 > /proc/sys/net/ipv4/tcp_wmem; zkServer.sh start
          bash -c 'exec 3<> /dev/tcp/127.0.0.1/8080
-           printf \"GET /changes?since=0x0&data=true HTTP/1.1\\r\\nHost: localhost\\r\\n\\r\\n\" >&3
+           printf \"GET /changes?since=0x0&data=true HTTP/1.1\\r\\n$(cat /tmp/small/version-2/oxkeeper.token)\\r\\n\\r\\n\" >&3
            head -c 12 <&3 | grep -q 200 || exit 1
            sleep 600 > /dev/null 2>&1 &'",
     );

@@ -2,7 +2,7 @@
 
 use proto::OpCode;
 use testkit::client::{Client, Error, Hello, request};
-use testkit::http::administer;
+use testkit::http;
 use testkit::poll::wait_until;
 
 use crate::common::Running;
@@ -114,10 +114,10 @@ fn a_start_from_logs_and_snapshots_that_fail() {
     server.start_again();
     assert_eq!(server.value("mntr", "zk_cnt_startup_txns_load_time\t"), "1");
 
-    let snapshot = || {
-        let admin = server.server().admin_address().unwrap();
-        administer(admin, "GET", "/commands/snapshot?streaming=false", b"").status
-    };
+    let admin = server.server().admin_address().unwrap();
+    let token = http::token(admin);
+    let target = "/commands/snapshot?streaming=false";
+    let snapshot = || http::ask(admin, "GET", target, &[(http::TOKEN, &token)], b"").status;
     // Without its folder no file can be made.
     let folder = server.folder().join("data/version-2");
     std::fs::rename(&folder, folder.with_file_name("away")).unwrap();

@@ -7,7 +7,7 @@ mod console;
 mod layout;
 mod member;
 
-use std::io::{self, BufRead, IsTerminal};
+use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
@@ -131,7 +131,7 @@ fn events() -> io::Result<Receiver<Event>> {
         let _ = sender.send(Event::Signal);
     })?;
     thread::Builder::new().name("input".to_owned()).spawn(move || {
-        for line in io::stdin().lock().lines().map_while(Result::ok) {
+        while let Ok(Some(line)) = bounded::read_line(io::stdin().lock(), bounded::Limit::Value) {
             if lines.send(Event::Line(line)).is_err() {
                 return;
             }

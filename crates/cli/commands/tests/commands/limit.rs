@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use proto::{Acl, ErrorCode, Id, OpCode, perms, xid};
 use testkit::client::request::{self, Part};
 use testkit::client::{Client, Error, Hello};
+use testkit::java::{ServerKind, ServerOptions};
 
 use crate::{Fixture, TIMEOUT, eventually};
 
@@ -23,15 +24,21 @@ impl Fixture {
         client
     }
 
-    /// Leaves the root to `root:secret`, and all but its ACL to everybody.
-    pub fn protect_root(&self) -> Client {
-        let mut root = self.user("root:secret");
-        let acl = [
-            Acl { perms: perms::ALL, id: Id::new("auth", "") },
-            Acl { perms: perms::ALL & !perms::ADMIN, id: Id::new("world", "anyone") },
-        ];
-        root.call(OpCode::SetAcl, &request::set_acl(Some("/"), Some(&acl), -1)).unwrap();
-        root
+    /// Its super user is `root:secret`.
+    pub fn with_super_user(options: ServerOptions) -> Self {
+        let options = options.config(
+            "DigestAuthenticationProvider.superDigest",
+            "root:J1scEM42CKaLPP5+ElgpgGsuONg=",
+        );
+        Fixture {
+            server: options.start(ServerKind::Ox).unwrap(),
+            dir: tempfile::tempdir().unwrap(),
+        }
+    }
+
+    /// From now on the commands need a login, like those of another account.
+    pub fn remove_token(&self) {
+        std::fs::remove_file(self.server.folder().join("data/version-2/oxkeeper.token")).unwrap();
     }
 
     fn client_with_timeout(&self, timeout_ms: i32) -> Result<Client, Error> {
@@ -205,8 +212,9 @@ fn connections_are_limited_and_the_administrator_still_gets_in() {
 
 #[test]
 fn only_an_administrator_changes_limits_by_any_means() {
-    let fixture = Fixture::new();
-    let (mut root, mut user) = (fixture.protect_root(), fixture.user("alice:x"));
+    let fixture = Fixture::with_super_user(ServerOptions::new());
+    fixture.remove_token();
+    let (mut root, mut user) = (fixture.user("root:secret"), fixture.user("alice:x"));
     let no_auth = Some(ErrorCode::NoAuth);
     fixture.fails("limit set --path /app --writes 1", 1, "only an administrator");
     assert_eq!(code(user.create(NODE, b"", 0)), no_auth);
@@ -231,8 +239,8 @@ fn only_an_administrator_changes_limits_by_any_means() {
 
 #[test]
 fn a_malformed_entry_is_logged_once_and_the_others_apply() {
-    let fixture = Fixture::new();
-    let mut client = fixture.client();
+    let fixture = Fixture::with_super_user(ServerOptions::new());
+    let mut client = fixture.user("root:secret");
     let text = r#"{"version":1,"limits":[{"path":"/a","writes":"many"},{"path":"/","watches":0}]}"#;
     client.create(NODE, text.as_bytes(), 0).unwrap();
     assert_eq!(code(client.exists("/b", true)), OVER_LIMIT);

@@ -48,11 +48,10 @@ fn only_an_administrator_sees_the_load() {
     let options = ServerOptions::new()
         .property("zookeeper.admin.enableServer", true)
         .property("zookeeper.admin.serverPort", port);
-    let server = options.start(ServerKind::Ox).unwrap();
-    let fixture = Fixture { server, dir: tempfile::tempdir().unwrap() };
+    let fixture = Fixture::with_super_user(options);
     let by_http = format!("top --admin 127.0.0.1:{port}");
     assert!(fixture.run(&by_http).contains("standalone"));
-    fixture.protect_root();
+    fixture.remove_token();
     fixture.fails(&by_http, 1, "401");
     fixture.fails(&format!("{by_http} --auth digest:alice:x"), 1, "403");
     fixture.run(&format!("{by_http} --auth digest:root:secret"));

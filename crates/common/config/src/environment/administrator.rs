@@ -74,7 +74,7 @@ pub(super) fn defaults(
     if image != Image::Bitnami && !names_bitnami.contains(&true) {
         let warning = format!(
             "The admin port listens on all addresses, where anyone can read settings, metrics and \
-             world-readable nodes. Set {PASSWORD} to administer the server from another machine, \
+             the paths of watches. Set {PASSWORD} to administer the server from another machine, \
              or set ZOO_ADMIN_SERVER_ADDRESS"
         );
         return (Vec::new(), Some(warning));

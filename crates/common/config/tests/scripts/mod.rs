@@ -725,9 +725,12 @@ fn the_shell_gets_all_words_but_those_of_the_scripts() {
     let prefix = Prefix::new();
     let run = prefix.run("zkCli.sh", &["-server", "a:1", "create", "/x", "two words"]);
     assert_eq!((run.code, run.stdout.as_str(), run.stderr.as_str()), (0, "", ""));
-    assert_eq!(prefix.last_call(), "cli -server a:1 create /x two words");
+    assert_eq!(
+        prefix.last_call(),
+        "org.apache.zookeeper.ZooKeeperMain -server a:1 create /x two words"
+    );
     prefix.run("zkCli.sh", &["--config", "/etc/zk", "ls", "/"]);
-    assert_eq!(prefix.last_call(), "cli ls /");
+    assert_eq!(prefix.last_call(), "org.apache.zookeeper.ZooKeeperMain ls /");
 }
 
 #[test]

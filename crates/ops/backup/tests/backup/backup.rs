@@ -50,10 +50,8 @@ fn a_backup_follows_through_restarts_and_restores_any_moment() {
 #[test]
 fn only_an_administrator_may_read_the_history() {
     let mut shell = Shell::new();
-    let server = shell.start("data", ServerOptions::new());
-    let acl = [Acl { perms: perms::READ, id: Id::new("world", "anyone") }];
-    let set_acl = request::set_acl(Some("/"), Some(&acl), -1);
-    connect(server.client_addr()).call(OpCode::SetAcl, &set_acl).unwrap();
+    let _server = shell.start("data", ServerOptions::new());
+    std::fs::remove_file(shell.path("data/version-2/oxkeeper.token")).unwrap();
     for command in ["backup --to b", "backup --to b --follow", "undelete --yes /a"] {
         shell.fails(command, "403");
         shell.fails(&format!("{command} --auth="), "401");

@@ -47,7 +47,7 @@ fn only_data_keeps_a_restore_out_of_a_directory() {
     fs::create_dir(shell.path("data/version-2")).unwrap();
     let others = [
         "data/version-2/oxkeeper.events",
-        "data/version-2/oxkeeper.proof-a",
+        "data/version-2/oxkeeper.token",
         "data/zookeeper_server.pid",
         "data/zookeeper.out",
         "data/log.txt",

@@ -110,7 +110,7 @@ fn build(http: reqwest::ClientBuilder) -> Result<reqwest::Client, Error> {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, Error> {
-    std::fs::read(path)
+    bounded::read(path, bounded::Limit::Credentials)
         .map_err(|error| Error::Usage(format!("cannot read {}: {error}", path.display())))
 }
 

@@ -7,6 +7,7 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::response::Response;
 use config::ConsoleMode;
+use peer::auth::primary_ids;
 use rbac::Capability;
 use serde_json::json;
 
@@ -25,7 +26,7 @@ pub(super) async fn own(
     let server = &admin.server;
     let config = admin.server.config();
     let mode = config.admin.console.mode;
-    let users = access.ids().iter().filter(|id| matches!(id.scheme(), "digest" | "x509"));
+    let users = primary_ids(access.ids()).filter(|id| matches!(id.scheme(), "digest" | "x509"));
     let identities = users.map(|id| format!("{}:{}", id.scheme(), server.rules().user_name(id)));
     let needs_login = access.admit_to_nodes().is_err_and(|denial| denial.is_unauthenticated());
     let is_administrator = access.authorize(Capability::Observe).is_ok();

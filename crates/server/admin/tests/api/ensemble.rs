@@ -48,7 +48,7 @@ async fn one_member_shows_all_and_follows_their_failures() {
     let transfer = format!("POST /api/transfer-leader?target={target}");
     assert_eq!(http.ok(&transfer, "").await["leader"], target);
     assert_eq!(http.get("/api/ensemble").await["leader"], target);
-    let older = anyone.with("authorization", "digest made:up");
+    let older = anyone.anonymous().with("authorization", "digest made:up");
     assert_eq!(older.send("POST /members/reconfig?leaving=3", "").await.status(), 403);
     for line in [
         "user=alice,127.0.0.1\tip=127.0.0.1\toperation=leaderTransfer\tresult=success",

@@ -7,14 +7,15 @@ use testkit::poll::wait_until_async;
 use super::{ALICE, ALICE_IS_SUPER, Fixture, acl, create_all, list, str_of};
 
 /// One caller's share is then 12 MiB, and that of administrators about 42 MiB.
-/// The fixture's caller is behind a proxy, and so no administrator unless it signs in as Alice.
+/// The fixture's caller is no administrator unless it signs in as Alice.
 fn limited() -> Fixture {
     let mut fixture = Fixture::start(&[
         ("oxkeeper.console", "read-write"),
         ("oxkeeper.memoryLimit", "96m"),
+        ("oxkeeper.admin.openData", "true"),
         ALICE_IS_SUPER,
     ]);
-    fixture.http = fixture.http.with("via", "1.1 proxy");
+    fixture.http = fixture.http.anonymous();
     fixture
 }
 

@@ -18,7 +18,7 @@ use client::{AclList, Client, NewNode};
 use ops::subtree;
 use reqwest::{Method, RequestBuilder, Response};
 use serde_json::{Value, json};
-use testkit::http::{TOKEN, token};
+use testkit::http::{TOKEN, token, token_in};
 use testkit::java::{ServerKind, ServerOptions};
 use testkit::process::{ServerProcess, free_port, loopback};
 
@@ -130,7 +130,9 @@ impl Fixture {
         let options = ServerOptions::new().property("zookeeper.admin.enableServer", true);
         let options = options.config("admin.serverPort", port).config("forceSync", "no");
         let options = settings.iter().fold(options, |it, (key, value)| it.config(key, value));
-        Fixture { server: options.start(ServerKind::Ox).unwrap(), http: Http::administrator(port) }
+        let server = options.start(ServerKind::Ox).unwrap();
+        let token = token_in(&server.folder().join("data/version-2"));
+        Fixture { server, http: Http::new(port).with(TOKEN, &token) }
     }
 
     async fn client(&self) -> Client {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use admin_types::token;
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
-use peer::auth::Rules;
+use peer::auth::{Rules, primary_ids};
 use proto::{Id, SessionId};
 use tracing::{info, warn};
 
@@ -189,7 +189,7 @@ impl AccessLog {
             !matches!(id.scheme(), "ip" | "super" | token::SCHEME) && !audit::repeats_digest(id)
         };
         let name = |id: &Id| format!("{}:{}", id.scheme(), self.rules.user_name(id));
-        let users = Vec::from_iter(caller.ids.iter().filter(is_user).map(name)).join(",");
+        let users = Vec::from_iter(primary_ids(caller.ids).filter(is_user).map(name)).join(",");
         let user =
             if users.is_empty() { "anonymous".to_owned() } else { Quoted(&users).to_string() };
         format!("{operation} ({capability}) by {user} from {}", caller.address)
