@@ -42,18 +42,15 @@ fn every_member_names_the_writer_after_a_restart_and_so_does_a_backup() {
     let plan = cluster.administer(3, "undelete /flags --dry-run");
     assert!(plan.contains("(user \"eve address=10.0.0.1\" from 127.0.0.1)"), "{plan}");
 
-    // Without the token, this account is no administrator.
-    std::fs::remove_file(cluster.folder.path().join("1/version-2/oxkeeper.token")).unwrap();
     let (_, out, _) = cluster.try_command(1, "changes /flags --json --auth=digest:alice:pw");
-    assert!(out.lines().count() >= 3 && !out.contains("alice") && !out.contains("127."), "{out}");
+    assert!(out.lines().count() == 3 && !out.contains("alice") && !out.contains("127."), "{out}");
     let (code, out, _) = cluster.try_command(1, "changes / --by alice");
     assert_eq!((code, &*out), (1, ""));
 }
 
 #[test]
 fn a_mistyped_setting_records_no_writer() {
-    let cluster =
-        Cluster::start_with(false, "oxkeeper.admin.openData=true oxkeeper.recordWriters=no");
+    let cluster = Cluster::start_with(false, "oxkeeper.recordWriters=no");
     cluster.client(1).create("/flags", b"on", 0).unwrap();
     let changes = cluster.administer(1, "history /flags");
     assert!(changes.contains("create") && !changes.contains("127."), "{changes}");

@@ -1,6 +1,6 @@
 //! `oxkeeper member` and `oxkeeper session`.
 
-use proto::{Acl, Id, OpCode, perms};
+use proto::OpCode;
 use rustix::process::Signal;
 use serde_json::json;
 use testkit::client::{Client, Hello, request};

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use proto::{Acl, ErrorCode, Id, OpCode, perms, xid};
+use proto::{ErrorCode, OpCode, perms, xid};
 use testkit::client::request::{self, Part};
 use testkit::client::{Client, Error, Hello};
 use testkit::java::{ServerKind, ServerOptions};

@@ -1,10 +1,8 @@
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
 
-use proto::{Id, OpCode, perms};
 use storage::log::{LogOptions, LogWriter};
 use storage::vfs::OsVfs;
-use testkit::client::request;
 
 use super::*;
 
@@ -51,7 +49,7 @@ fn a_backup_follows_through_restarts_and_restores_any_moment() {
 fn only_an_administrator_may_read_the_history() {
     let mut shell = Shell::new();
     let _server = shell.start("data", ServerOptions::new());
-    std::fs::remove_file(shell.path("data/version-2/oxkeeper.token")).unwrap();
+    fs::remove_file(shell.path("data/version-2/oxkeeper.token")).unwrap();
     for command in ["backup --to b", "backup --to b --follow", "undelete --yes /a"] {
         shell.fails(command, "403");
         shell.fails(&format!("{command} --auth="), "401");

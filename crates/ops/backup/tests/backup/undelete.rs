@@ -112,7 +112,7 @@ fn the_history_of_another_ensemble_is_not_written_to_the_named_servers() {
     let undelete =
         |at: usize| format!("undelete --yes /app --servers {}", servers[at].connect_string());
     // With the token, the command would read the history through the client port.
-    std::fs::remove_file(servers[0].folder().join("data/version-2/oxkeeper.token")).unwrap();
+    fs::remove_file(servers[0].folder().join("data/version-2/oxkeeper.token")).unwrap();
     shell.fails(&undelete(0), "OXKEEPER_ADMIN names");
     assert!(clients[0].get_children("/app", false).is_err());
     shell.run(&undelete(1));
