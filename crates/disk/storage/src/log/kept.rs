@@ -51,6 +51,15 @@ pub(crate) fn keep(
     Ok(copies)
 }
 
+/// Gives back the space of the zeros at the end of `log`, which on a full disk its copy needs. The file
+/// keeps its length and its content.
+pub(crate) fn release_padding(vfs: &dyn Vfs, log: &Path, offset: u64) -> Result<()> {
+    let mut file = vfs.open(log, OpenMode::Write).map_err(Error::io("open", log))?;
+    let len = file.len().map_err(Error::io("read", log))?;
+    let end = data_end(&*file, offset).map_err(Error::io("read", log))?.max(offset);
+    file.set_len(end).and_then(|()| file.set_len(len)).map_err(Error::io("shorten", log))
+}
+
 /// The copies in `dir` with their numbers, oldest first.
 fn kept_files(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<(u64, PathBuf)>> {
     let number = |name: &str| name.strip_prefix(PREFIX)?.split_once("-log.")?.0.parse().ok();
@@ -80,4 +89,23 @@ fn write_copy(vfs: &dyn Vfs, log: &Path, offset: u64, target: &Path) -> Result<b
     }
     to.sync_data().map_err(Error::io("sync", target))?;
     Ok(true)
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::MetadataExt;
+
+    use super::*;
+    use crate::vfs::OsVfs;
+
+    #[test]
+    fn released_padding_takes_no_space_and_reads_the_same() {
+        let log = tempfile::NamedTempFile::new().unwrap();
+        let bytes = [&[7; 5000][..], &vec![0; 4 << 20]].concat();
+        fs::write(&log, &bytes).unwrap();
+        release_padding(&OsVfs, log.path(), 100).unwrap();
+        assert!(fs::metadata(&log).unwrap().blocks() * 512 < 1 << 20);
+        assert!(fs::read(&log).unwrap() == bytes);
+    }
 }

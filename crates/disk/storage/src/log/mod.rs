@@ -19,7 +19,7 @@ pub use truncate::{Truncated, truncate};
 pub use writer::{CommitStats, LogOptions, LogWriter};
 
 pub(crate) use format::HEADER_LEN;
-pub(crate) use kept::keep;
+pub(crate) use kept::{keep, release_padding};
 pub(crate) use sort::sort;
 pub(crate) use tail::data_end;
 pub(crate) use truncate::{cut, keep_beyond, sync};

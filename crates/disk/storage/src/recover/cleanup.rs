@@ -15,6 +15,11 @@ impl Recovery<'_> {
         unfinished: Vec<PathBuf>,
     ) -> Result<(), RecoveryError> {
         let cuts: Vec<_> = torn.into_iter().map(|tail| (tail.path, tail.offset)).collect();
+        // Only the newest log may end inside a record, as a crash during this step would leave it.
+        let newest = names::logs(&**self.vfs, &self.dirs.log_dir())?.pop().map(|log| log.path);
+        if let Some((path, offset)) = cuts.iter().find(|(path, _)| Some(path) == newest.as_ref()) {
+            log::release_padding(&**self.vfs, path, *offset)?;
+        }
         let copies = log::keep(&**self.vfs, &self.dirs.log_dir(), &cuts)?;
         for ((path, offset), kept) in cuts.into_iter().zip(copies) {
             let meta = self.vfs.metadata(&path).map_err(Error::io("read", &path))?;
