@@ -17,6 +17,17 @@ else
   . "$ZOOBINDIR/zkEnv.sh"
 fi
 
+# Apache's script ignores these, and would stop a server that was only asked for help.
+for word in "${@:2}"; do
+  case "$word" in
+    -h | --help) set -- --help && break ;;
+    --*)
+      echo "$0: unknown option $word; see $0 --help" >&2
+      exit 1
+      ;;
+  esac
+done
+
 # Supervisors look for this name in the process list.
 MAIN_CLASS=org.apache.zookeeper.server.quorum.QuorumPeerMain
 

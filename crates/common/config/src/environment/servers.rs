@@ -1,6 +1,7 @@
 //! The server list and this server's id, in each image's syntax.
 
 use std::collections::BTreeMap;
+use std::net::ToSocketAddrs;
 
 use super::image::Image;
 use super::settings::{Entries, pairs};
@@ -68,7 +69,8 @@ pub(super) fn given_id(variables: &Variables) -> Result<Option<i64>, Error> {
 }
 
 /// The id of a server that is given none: that of the only line that names this host or a wildcard
-/// address, or else the host's ordinal plus one, or else 1 as in the official image.
+/// address, or else the host's ordinal plus one. If no line has that, it is 1 as in the official image,
+/// unless that may be another host's.
 pub(super) fn id_of_host(lines: &List, host_name: &str) -> i64 {
     let label = |host: &str| host.split(['.', ':']).next().unwrap_or_default().to_lowercase();
     let servers: BTreeMap<i64, &str> = lines
@@ -85,21 +87,22 @@ pub(super) fn id_of_host(lines: &List, host_name: &str) -> i64 {
     if let [id] = ids_where(&|line| line.starts_with("0.0.0.0:") || line.starts_with("[::]:"))[..] {
         return id;
     }
-    let Some((stem, ordinal)) = split_ordinal(&own) else { return 1 };
+    let Some(ordinal) = ordinal_of(&own) else { return 1 };
     let id = i64::from(ordinal) + 1;
-    // An unlisted `zk-3` beside a listed `zk-0` must not become a second server 1.
-    let is_sibling = |line: &str| split_ordinal(&label(line)).is_some_and(|(it, _)| it == stem);
-    if servers.is_empty() || servers.contains_key(&id) || !ids_where(&is_sibling).is_empty() {
-        id
-    } else {
-        1
-    }
+    // An unlisted `zk-3` must not become a second server 1.
+    let is_first = |line: &&str| servers.len() == 1 || has_own_address(line);
+    if !servers.contains_key(&id) && servers.get(&1).is_some_and(is_first) { 1 } else { id }
 }
 
-/// The name of a stateful set and the number of its pod, as in `zk-2`.
-fn split_ordinal(host: &str) -> Option<(&str, u8)> {
-    let (stem, ordinal) = host.rsplit_once('-')?;
-    Some((stem, ordinal.parse().ok()?))
+/// The number of a pod of a stateful set, as in `zk-2`.
+fn ordinal_of(host: &str) -> Option<u8> {
+    host.rsplit_once('-')?.1.parse().ok()
+}
+
+/// Whether the host of a server's line is this machine.
+fn has_own_address(line: &str) -> bool {
+    let host = line.split(':').next().unwrap_or_default();
+    (host, 1).to_socket_addrs().is_ok_and(|mut addresses| addresses.any(net::is_own_address))
 }
 
 /// Adds the list, and a client port if nothing names one.

@@ -21,6 +21,7 @@ fn a_file_that_fails_stops_the_start_and_no_other_command() {
         "SERVER_JVMFLAGS=${A!b}",
         ". /missing/flags",
         "SERVER_JVMFLAGS=$(cat /missing/flags)",
+        "SERVER_JVMFLAGS=$(LC_ALL=C cat /missing/flags | xargs)",
         "export SERVER_JVMFLAGS=\"$(cat /missing/flags)\"",
         "export SERVER_JVMFLAGS=\"$(< /missing/flags)\"",
         "[ -r /missing/flags ] || return 1",
