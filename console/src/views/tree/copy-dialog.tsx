@@ -23,7 +23,8 @@ export function CopyDialog({ kind, node, onClose, onDone }: NodeDialogProps & { 
   const [warnings, setWarnings] = useState<string[]>();
   const action = useAction();
   const work = async () => {
-    const result = await call<CopyResult>("POST", kind, { query: { path, to, dry_run: !plan } });
+    const query = { path, to, dry_run: !plan, confirm: Boolean(plan?.warnings.length) };
+    const result = await call<CopyResult>("POST", kind, { query });
     if (!plan) return setPlan(result);
     announce(texts.done(result.nodes));
     if (result.warnings.every((warning) => plan.warnings.includes(warning))) onDone(to);

@@ -63,6 +63,7 @@ const fn extension(mut command: Command, help: &'static str) -> Command {
 
 /// Options that the Java shell lacks have long names, and stay out of the messages that copy its.
 const FILE: Opt = value("file", "read the data from this file; - is standard input").long("file");
+const YES: Opt = flag("yes", "do not ask if the path is /").long("yes");
 const RAW: Opt = flag("raw", "print the data exactly, and nothing else").long("raw");
 
 const PAGE_SIZE: Opt =
@@ -103,13 +104,7 @@ pub(crate) static COMMANDS: &[Command] = &[
         }),
         ..with(command("delete", "[-v version] path", 2), &[value("v", "version")])
     },
-    with(
-        command("deleteall", "path [-b batch size]", 2),
-        &[
-            value("b", "batch size"),
-            flag("yes", "do not ask before deleting everything below /").long("yes"),
-        ],
-    ),
+    with(command("deleteall", "path [-b batch size]", 2), &[value("b", "batch size"), YES]),
     Command {
         grammar: Grammar {
             options: &[
@@ -239,12 +234,13 @@ pub(crate) static COMMANDS: &[Command] = &[
                 value("v", "Set with an expected version"),
                 flag("b", "Supply data in base64 format"),
                 FILE,
+                YES,
             ],
         )
     },
     with(
         command("setAcl", "[-s] [-v version] [-R] path acl", 3),
-        &[flag("s", "stats"), value("v", "version"), flag("R", "recursive")],
+        &[flag("s", "stats"), value("v", "version"), flag("R", "recursive"), YES],
     ),
     Command {
         grammar: Grammar {

@@ -116,12 +116,22 @@ impl TargetArgs {
         if variables.auth.is_empty() && variables.password_file.is_none() {
             return Ok(variables);
         }
-        let home = match self.context_variable()? {
+        // A script that ignores the context must not take its login elsewhere either.
+        let home = match variable(CONTEXT_VARIABLE)? {
             Some(name) if !variables.has_address() => Contexts::load()?.get(&name)?,
             _ => variables.clone(),
         };
         let named = match &self.context {
             Some(name) if !self.settings.has_address() => Contexts::load()?.get(name)?,
+            None if self.ignores_implied_context
+                && !self.settings.has_address()
+                && !variables.has_address() =>
+            {
+                Settings {
+                    servers: vec![super::DEFAULT_SERVERS.to_owned()],
+                    ..self.settings.clone()
+                }
+            }
             _ => self.settings.clone(),
         };
         if !home.has_address() || Addresses::of(&home).cover(&Addresses::of(&named), arguments) {

@@ -34,11 +34,14 @@ fn a_change_to_the_root_needs_consent() {
     for line in [
         "id next /".to_owned(),
         "set / x".to_owned(),
+        "cli set / y".to_owned(),
+        "cli setAcl -R / world:anyone:cdrwa".to_owned(),
         "config push --keep src /".to_owned(),
         "cli import -f / all.jsonl".to_owned(),
         "limit set --path / --writes 1000".to_owned(),
         "role grant app --path / --permissions all".to_owned(),
-        "user add anybody --address 0.0.0.0/0".to_owned(),
+        "user add anybody --role app --address 0.0.0.0/0".to_owned(),
+        "role grant app --path /app --permissions r".to_owned(),
         format!("restore --from {} --at {} --path / --overwrite", data.display(), moment.trim()),
     ] {
         fixture.run("set /app new");

@@ -44,6 +44,12 @@ impl Plan {
             let text = format!("changing the grant of role {name} on /, which covers EVERY NODE");
             return Some(Plan { text, needs_consent: true });
         }
+        if let Change::GrantRole { name, .. } = change
+            && let Some(user) = user_of_every_address(new, name)
+        {
+            let text = format!("EVERY CLIENT is user {user} by its address, and has role {name}");
+            return Some(Plan { text, needs_consent: true });
+        }
         let notice = |text| Some(Plan { text, needs_consent: false });
         if is_enabled && let Some(paths) = only_protected_by(new, old) {
             return notice(format!("protecting {paths} from clients without a role there"));
@@ -63,6 +69,14 @@ impl Plan {
             _ => None,
         }
     }
+}
+
+/// A user with this role whom every client is.
+fn user_of_every_address<'a>(document: &'a Document, role: &str) -> Option<&'a str> {
+    let mut users = document.users.iter();
+    let found = users
+        .find(|(_, user)| user.roles.contains(role) && user.aliases.iter().any(is_every_address));
+    found.map(|(name, _)| name.as_str())
 }
 
 fn is_every_address(alias: &Alias) -> bool {

@@ -219,6 +219,9 @@ async fn a_copy_out_of_a_protected_path_warns() {
     assert_eq!(http.ok("POST /api/move?path=/app/a&to=/app/b", "").await["warnings"], json!([]));
     let plan = http.ok("POST /api/copy?path=/app/b&to=/b&dry_run=true", "").await;
     assert!(str_of(&plan["warnings"][0]).contains("grants that protect /app/b"), "{plan}");
+    http.refuses("POST /api/copy?path=/app/b&to=/b", "", "409 conflict").await;
+    fixture.http.refuses("GET /api/node?path=/b", "", "404 no_node").await;
+    http.ok("POST /api/copy?path=/app/b&to=/b&confirm=true", "").await;
 }
 
 #[tokio::test]

@@ -41,6 +41,8 @@ pub(super) async fn set_acl(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
     let acl = parse_acl(cx, &args.words[2]);
     let version = version(args)?;
+    let nodes = if args.has("R") { "every node" } else { "/" };
+    cx.confirm_root(args, &format!("This changes the ACL of {nodes}")).await?;
     if args.has("R") {
         return set_recursively(cx, path, &acl, version).await;
     }

@@ -17,6 +17,7 @@ use std::path::PathBuf;
 
 use client::{Client, ErrorCode, Identity, Watching};
 use command_line::ClientPort;
+use command_line::prompt::confirm;
 
 use crate::commons_cli::Arguments;
 use crate::shell::console::Console;
@@ -46,6 +47,15 @@ impl Context<'_> {
     /// The outcome of a command that has printed an error but succeeds in the Java shell.
     fn after_printed_error(&self, command: &str) -> Outcome {
         if self.fails_fast { Err(Failure::new(format!("{command} failed"))) } else { Ok(()) }
+    }
+
+    /// Asks before a change whose path is `/`, which is what `/$NAME` becomes with an empty variable.
+    /// Scripts for Apache's shell cannot know the option that agrees, so they are not asked.
+    async fn confirm_root(&self, args: &Arguments, effect: &str) -> Outcome {
+        if args.words[1] == "/" && self.invocation == Invocation::Oxkeeper && !args.has("yes") {
+            confirm(&format!("{effect} on {}", self.port.servers)).await?;
+        }
+        Ok(())
     }
 
     /// Reads a file, or standard input for `-`, without stalling the session.

@@ -5,14 +5,13 @@ use std::time::Duration;
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, Engine};
 use client::clickhouse::{Change, Feature, REMOVED_NODES_MAX};
 use client::{AclList, CreateMode, ErrorCode, NewNode, Op};
-use command_line::prompt::confirm;
 use ops::subtree::{self, Deletion};
 use serde_json::json;
 
 use super::{Context, acl, number, version, write_failure};
 use crate::commons_cli::Arguments;
 use crate::shell::failure::{Failure, Outcome, exception_text};
-use crate::shell::{Invocation, format};
+use crate::shell::format;
 
 const BATCH: i32 = 1000;
 const TTL_MAX_MS: i64 = 0xff_ffff_ffff;
@@ -129,6 +128,7 @@ pub(super) async fn set_data(cx: &Context<'_>, args: &Arguments) -> Result<Vec<u
 
 pub(super) async fn set(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let path = &args.words[1];
+    cx.confirm_root(args, "This changes the value of /").await?;
     let data = set_data(cx, args).await?;
     let stat = cx.client.set(path, &data, version(args)?).await;
     let stat = stat.map_err(|error| write_failure(error, data.len()))?;
@@ -150,10 +150,7 @@ pub(super) async fn delete(cx: &Context<'_>, args: &Arguments) -> Outcome {
 pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let batch =
         number::<i32>(args, "b").map_err(|_| Failure::new("-b argument must be an int value"))?;
-    // Scripts for Apache's shell cannot know the option.
-    if args.words[1] == "/" && cx.invocation == Invocation::Oxkeeper && !args.has("yes") {
-        confirm(&format!("This deletes every node on {}", cx.port.servers)).await?;
-    }
+    cx.confirm_root(args, "This deletes every node").await?;
     if batch.is_none() && delete_atomically(cx, &args.words[1]).await? {
         cx.console.json(|| json!({ "deleted": args.words[1], "complete": true }));
         return Ok(());

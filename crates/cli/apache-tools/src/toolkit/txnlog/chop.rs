@@ -92,7 +92,10 @@ pub(super) fn chop(
 fn copy(path: &Path, target: &Path, zxid: Zxid, console: &mut Console<'_>) -> Result<bool, Damage> {
     let dates = DateFormatter::system();
     let mut frames = Frames::open(path)?;
-    let mut out = BufWriter::with_capacity(256 << 10, File::create(target)?);
+    let file = File::create(target)?;
+    // The copy has the same values, so it is no more readable than the log.
+    file.set_permissions(fs::metadata(path)?.permissions())?;
+    let mut out = BufWriter::with_capacity(256 << 10, file);
     let header = frames.header()?;
     if !header.is_log() {
         console.error("Invalid magic number in txn log file");

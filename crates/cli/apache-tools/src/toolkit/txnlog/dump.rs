@@ -38,7 +38,7 @@ pub(super) fn dump(
     }
     console.line(header.line());
     let mut repair = target
-        .map(|target| Repair::begin(target, header, settings.preallocate_bytes))
+        .map(|target| Repair::begin(path, target, header, settings.preallocate_bytes))
         .transpose()?;
     let printer = Printer { dates: DateFormatter::system() };
     let mut count = 0;

@@ -8,6 +8,7 @@ mod writer;
 use std::sync::Arc;
 
 use axum::extract::Query;
+use axum::http::StatusCode;
 use recipes::Parents;
 use serde::Deserialize;
 use serde_json::json;
@@ -15,7 +16,7 @@ use serde_json::json;
 use self::late_acls::LateAcls;
 use self::plan::{Action, Plan};
 use self::writer::Writer;
-use crate::api::error::Result;
+use crate::api::error::{Error, Result};
 use crate::api::jobs::to_completion;
 use crate::api::memory::parents_bytes;
 use crate::api::request::{Caller, NodePath};
@@ -28,6 +29,8 @@ pub(crate) struct Parameters {
     to: NodePath,
     #[serde(default)]
     dry_run: bool,
+    #[serde(default)]
+    confirm: bool,
 }
 
 pub(crate) async fn copy_subtree(caller: Caller, Query(query): Query<Parameters>) -> Result {
@@ -39,11 +42,16 @@ pub(crate) async fn move_subtree(caller: Caller, Query(query): Query<Parameters>
 }
 
 async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
-    let Parameters { path, to, dry_run } = query;
+    let Parameters { path, to, dry_run, confirm } = query;
     let plan = Plan::new(&caller, &path, &to, action).await?;
     let mut writer = Writer::new(&caller, &plan)?;
     let _memory = caller.memory.reserve(parents_bytes(&to))?;
     if !dry_run {
+        if plan.opens && !confirm {
+            let text =
+                format!("{}. Nothing was changed; to proceed, pass confirm=true", plan.warnings[0]);
+            return Err(Error::new(StatusCode::CONFLICT, text));
+        }
         let parents = Parents::create(&caller.client, &to, &plan.top().acl).await?;
         let late_acls = (action == Action::Move).then(|| LateAcls::watch(&caller));
         let written = writer.write().await;

@@ -29,6 +29,8 @@ pub(super) struct Plan {
     pub nodes: Vec<Node>,
     pub ephemerals: usize,
     pub warnings: Vec<String>,
+    /// Whether nodes leave the protection of a grant. The first warning then says so.
+    pub opens: bool,
     memory: Reservation,
 }
 
@@ -47,8 +49,14 @@ impl Plan {
     pub async fn new(caller: &Arc<Caller>, from: &str, to: &str, action: Action) -> Result<Self> {
         check_paths(caller, from, to).await?;
         let memory = caller.memory.empty();
-        let mut plan =
-            Plan { action, nodes: Vec::new(), ephemerals: 0, warnings: Vec::new(), memory };
+        let mut plan = Plan {
+            action,
+            nodes: Vec::new(),
+            ephemerals: 0,
+            warnings: Vec::new(),
+            opens: false,
+            memory,
+        };
         plan.read(caller, from, to).await?;
         plan.limit_steps(caller)?;
         let moved_from = (action == Action::Move).then_some(from);
@@ -129,7 +137,8 @@ impl Plan {
             }
             require(source, above, perms::DELETE, "deleting it needs DELETE")?;
         }
-        if self.warnings.is_empty() && caller.access.leaves_protection(source, target) {
+        if !self.opens && caller.access.leaves_protection(source, target) {
+            self.opens = true;
             self.warnings.push(format!(
                 "the grants that protect {source} do not apply to {target}, so others may get \
                  access; check the roles for that path"
