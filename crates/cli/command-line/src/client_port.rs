@@ -11,10 +11,10 @@ use client::{ErrorCode, Options, Server, Session};
 use futures_util::future::join_all;
 use net::Ports;
 use ops::Failure;
+use ops::admin_port::own_address;
 use ops::probe::ServerState;
 use recipes::ClientSource;
 use tls::rustls::ClientConfig;
-use tokio::net::lookup_host;
 use tokio::time::timeout;
 
 use crate::addressing::parse_servers;
@@ -102,8 +102,7 @@ impl ClientPort {
             return Ok(self);
         }
         let own = async |server: &Server| {
-            let mut addresses = lookup_host((server.host.as_str(), server.port)).await.ok()?;
-            self.token_of(server, addresses.find(|address| net::is_own_address(*address))?).await?;
+            self.token_of(server, own_address(&server.host, server.port).await?).await?;
             let role = self.ask_state(server).await.ok()?.role;
             (role != Role::Looking).then(|| self.at(&server.to_string()))
         };

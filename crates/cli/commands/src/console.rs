@@ -11,8 +11,8 @@ use serde_json::json;
 
 const EXAMPLES: &str = "\
 Examples:
-  oxkeeper console                                          on a server's host
-  oxkeeper console --servers zk1:2181 --auth digest:admin   from anywhere";
+  oxkeeper console                                                on a server's host
+  oxkeeper console --servers zk1:2181 --auth digest:super:secret  from anywhere";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]

@@ -111,6 +111,7 @@ impl Admin {
 
     /// As [`Admin::status`], for asking several servers at once.
     pub async fn ask_status(&self, query: &[(&str, String)]) -> Result<Status> {
+        self.client.find_token(&self.url).await?;
         let mut request = self.request("/backup/status", query);
         // Some parameters make the server read its logs.
         if query.is_empty() {

@@ -161,6 +161,21 @@ impl Site {
         Some(site)
     }
 
+    pub fn kill_first(&mut self) {
+        let (server, _) = &mut self.servers[0];
+        server.kill().unwrap();
+        server.wait().unwrap();
+    }
+
+    /// For a server with a `zoo.cfg`.
+    pub fn start_first_again(&mut self) {
+        let (server, folder) = &mut self.servers[0];
+        let log = File::options().append(true).open(folder.path().join("log")).unwrap();
+        let mut command = Command::new(testkit::program!());
+        command.env_clear().arg("server").arg(folder.path().join("zoo.cfg"));
+        *server = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+    }
+
     /// Lets [`Login::Named`] do everything on `/`, and everybody read it.
     pub fn close_root(&self) {
         let readers = Acl { perms: perms::READ, id: Id::new("world", "anyone") };

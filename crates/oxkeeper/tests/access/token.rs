@@ -38,6 +38,10 @@ fn the_commands_need_no_login_on_the_servers_host() {
                 assert!(result.is_ok(), "{setup:?}, {address} {command}: {result:?}");
             }
         }
+        let mut client = site.client(creator, Place::Local);
+        client.delete("/a", -1).unwrap();
+        let undeleted = oxkeeper("undelete /a --yes");
+        assert!(undeleted.is_ok() || setup == Setup::ClosedRoot, "{setup:?}: {undeleted:?}");
         assert!(!site.log().contains(&site.token(2181)));
     }
 }
@@ -134,16 +138,11 @@ fn another_machine_is_not_told_where_the_token_is() {
 fn a_link_passes_on_the_rights_of_its_maker_once() {
     let Some(site) = Site::start(Setup::Roles, &[]) else { return };
     let admin_port = Place::Remote.address(8080);
-    let from_afar = |login| {
-        oxkeeper(&format!(
-            "console --servers {} --auth digest:{login}",
-            Place::Remote.address(2181)
-        ))
-    };
-    assert_fails(from_afar("alice:pw"), "capability");
-    let link = from_afar("ops:pw").unwrap();
-    let code =
-        link.trim_end().strip_prefix(&format!("http://{admin_port}/console/#sign-in=")).unwrap();
+    // The command proves the token beside the password.
+    let link_of = |login| oxkeeper(&format!("console --auth digest:{login}"));
+    assert_fails(link_of("alice:pw"), "capability");
+    let link = link_of("ops:pw").unwrap();
+    let code = link.trim_end().strip_prefix("http://localhost:8080/console/#sign-in=").unwrap();
     let sign_in = || http::ask(admin_port, "POST", "/console/sign-in", &[], code.as_bytes());
     let session = sign_in().json()["session"].as_str().unwrap().to_owned();
     assert_eq!(sign_in().json()["code"], "link_expired");
@@ -151,7 +150,37 @@ fn a_link_passes_on_the_rights_of_its_maker_once() {
         |route| http::ask(admin_port, "GET", route, &[("Oxkeeper-Session", &session)], b"").status;
     let routes = ["/api/clients", "/api/children?path=/"];
     assert_eq!(routes.map(status), [200, 200]);
+    let renewal =
+        http::ask(admin_port, "POST", "/console_link", &[("Oxkeeper-Session", &session)], b"");
+    assert_eq!(renewal.status, 403);
     super::command::as_super(&["user remove ops --yes"]);
     assert_eq!(routes.map(status), [403, 401]);
     assert!(!site.log().contains(code) && !site.log().contains(&session));
+}
+
+#[test]
+fn a_backup_that_follows_waits_for_its_own_server_and_its_next_token() {
+    let Some(mut site) = Site::start_pair(Setup::OpenRoot, &[]) else { return };
+    let folder = tempfile::tempdir().unwrap();
+    let (copy, errors) = (folder.path().join("copy"), folder.path().join("errors"));
+    site.kill_first();
+    let servers = format!("127.0.0.1:2181,{}", Place::Remote.address(2182));
+    let mut backup = Command::new(testkit::program!());
+    backup.env_clear().args(["backup", "--follow", "--servers", &servers, "--to"]).arg(&copy);
+    let mut backup = backup.stderr(fs::File::create(&errors).unwrap()).spawn().unwrap();
+    let mut expect = |text: &str, count| {
+        let said = || fs::read_to_string(&errors).unwrap();
+        testkit::poll::wait_until(text, || {
+            assert!(backup.try_wait().unwrap().is_none(), "{}", said());
+            said().matches(text).count() >= count
+        });
+    };
+    expect("Retrying", 1);
+    site.start_first_again();
+    expect("following", 1);
+    site.kill_first();
+    site.start_first_again();
+    expect("following", 2);
+    backup.kill().unwrap();
+    backup.wait().unwrap();
 }

@@ -66,7 +66,7 @@ fn routes_without_console() -> Routes<Arc<Admin>> {
             Requirement::Capability(Administer, "access"),
             access_status::get,
         )
-        .route(&format!("POST {CONSOLE_LINK}"), Client, console::sign_in::link)
+        .route(&format!("POST {CONSOLE_LINK}"), Requirement::SignIn, console::sign_in::link)
         .route("GET /sessions", sessions::LIST, sessions::list)
         .route("POST /sessions/close", sessions::CLOSE, sessions::close)
         .route("GET /top_paths", observe("topPaths"), top_paths::top)

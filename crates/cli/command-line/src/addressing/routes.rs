@@ -7,7 +7,7 @@ use admin_types::routes::CLIENT_PORT_PREFIX;
 use client::Server;
 use futures_util::future::join_all;
 use net::{Ports, is_loopback};
-use ops::admin_port::{AdminClient, Error, Options, Url, is_client_port, parse_url};
+use ops::admin_port::{AdminClient, Error, Options, Url, is_client_port, own_address, parse_url};
 use ops::{Failure, FailureKind, said_once};
 use tokio::time::timeout;
 
@@ -26,7 +26,7 @@ const NEEDS_LOGIN: &str = "this needs an administrator. Run it on a server's hos
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Wanted {
     EitherPort,
-    /// Also the client ports that fail now, if the login works on another.
+    /// Also the client ports that fail now, if the caller may be admitted there later.
     AlsoSpares,
     AdminPort,
 }
@@ -90,15 +90,22 @@ impl Target {
                 Err(problem) => problems.push((server, problem)),
             }
         }
-        if found.is_empty() {
-            return Err(explain(&problems));
-        }
         let (mut urls, ports): (Vec<Url>, Vec<Ports>) = found.into_iter().unzip();
         self.require_one_ensemble(&ports)?;
-        if wanted == Wanted::AlsoSpares && urls.iter().any(is_client_port) {
-            for (server, _) in problems.iter().filter(|(_, problem)| problem.may_pass()) {
-                urls.push(client_port_url(server, &options)?);
+        if wanted == Wanted::AlsoSpares && servers.len() > 1 {
+            let works_on_client_ports = urls.iter().any(is_client_port);
+            for (server, problem) in &problems {
+                // This machine's server may admit the caller by its token, once it is up.
+                let may_have_token = self.logins.is_empty()
+                    && problem.is_down()
+                    && own_address(&server.host, server.port).await.is_some();
+                if may_have_token || (works_on_client_ports && problem.may_pass()) {
+                    urls.push(client_port_url(server, &options)?);
+                }
             }
+        }
+        if urls.is_empty() {
+            return Err(explain(&problems));
         }
         Ok(options.open_with_tokens(urls).await?)
     }

@@ -125,7 +125,9 @@ pub(super) fn with_session<T>(
     output: Output,
     work: impl FnOnce(&Connection) -> Result<T>,
 ) -> Result<T> {
-    let connection = wait_for(async { port.without_chroot().open(output) })?;
+    let connection = wait_for(async {
+        port.without_chroot().preferring_own_server().await?.open_for_administration(output)
+    })?;
     let result = work(&connection);
     wait_for(connection.close());
     result

@@ -230,6 +230,7 @@ impl<'a> Feed<'a> {
         let mut query = self.query.to_vec();
         query.extend([("follow", self.follows.to_string()), ("progress", "true".to_owned())]);
         query.extend(self.since.clone().map(|since| ("since", since)));
+        self.client.find_token(server).await?;
         let request = self.client.request(Method::GET, server, "/changes").query(&query);
         AdminClient::send(server, request).await
     }

@@ -20,7 +20,8 @@ pub use error::Error;
 pub use lines::Lines;
 pub use members::{is_client_port, server_name, through};
 pub use options::{Options, parse_url};
-use token::OwnPort;
+use token::OwnPorts;
+pub use token::own_address;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Routes that stay open must send something more often than this.
@@ -42,9 +43,8 @@ pub struct AdminClient {
     client_port_http: Option<reqwest::Client>,
     urls: Vec<Url>,
     authorization: Option<HeaderValue>,
-    /// The ports on this machine whose token this account can read.
-    own_ports: Vec<OwnPort>,
-    on_reload_error: Option<fn(&tls::ReloadError)>,
+    own_ports: OwnPorts,
+    options: Options,
 }
 
 impl AdminClient {
@@ -55,7 +55,7 @@ impl AdminClient {
 
     /// A request with the user's credentials. `route` begins with a slash.
     pub fn request(&self, method: Method, server: &Url, route: &str) -> RequestBuilder {
-        if let Some(own) = self.own_ports.iter().find(|own| own.serves(server)) {
+        if let Some(own) = self.own_ports.of(server) {
             return own.request(method, server, route);
         }
         let request = self.anonymous_request(method, server, route);
@@ -68,7 +68,7 @@ impl AdminClient {
     fn anonymous_request(&self, method: Method, server: &Url, route: &str) -> RequestBuilder {
         let url = format!("{}{route}", server.as_str().trim_end_matches('/'));
         if let Err(error) = self.http.refresh()
-            && let Some(report) = self.on_reload_error
+            && let Some(report) = self.options.on_reload_error
         {
             report(&error);
         }

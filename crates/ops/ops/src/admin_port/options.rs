@@ -11,6 +11,7 @@ use reqwest::{Certificate, Identity, Url};
 use tls::Reloadable;
 use tls::rustls::ClientConfig;
 
+use super::token::OwnPorts;
 use super::{AdminClient, CONNECT_TIMEOUT, Error, READ_TIMEOUT, is_client_port};
 
 const DEFAULT_PORT: u16 = 8080;
@@ -59,8 +60,8 @@ impl Options {
             client_port_http,
             urls,
             authorization,
-            own_ports: Vec::new(),
-            on_reload_error: self.on_reload_error,
+            own_ports: OwnPorts::default(),
+            options: self.clone(),
         })
     }
 

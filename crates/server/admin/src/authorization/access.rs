@@ -216,6 +216,12 @@ impl Access {
         HttpCaller { address: self.address, ids: self.ids.clone(), security: self.security }
     }
 
+    /// This caller as if it had not shown the token.
+    pub(crate) fn without_token(self) -> Self {
+        let ids = self.ids.iter().filter(|id| **id != token_id()).cloned().collect();
+        Access { ids, ..self }
+    }
+
     /// Whether both ends of the connection are on this machine, which gives no right.
     pub(crate) fn is_same_machine(&self) -> bool {
         self.is_same_machine

@@ -18,7 +18,7 @@ use crate::context::Caller;
 /// leader may carry.
 const CREDENTIALS_MAX_BYTES: usize = 4096;
 /// Has the secret of a browser that a link has signed in. A password may add to its identities.
-pub(super) const BROWSER_HEADER: &str = "Oxkeeper-Session";
+pub(crate) const BROWSER_HEADER: &str = "Oxkeeper-Session";
 
 /// The content of an `Authorization` header.
 pub(super) enum Credentials {

@@ -5,20 +5,33 @@ use std::time::Instant;
 
 use axum::Extension;
 use axum::body::{Body, to_bytes};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use config::ConsoleMode;
 use rbac::Capability;
 use serde_json::json;
 
 use crate::authorization::access::Access;
+use crate::authorization::credentials::{BROWSER_HEADER, has_credentials};
 use crate::http::route_error::{RouteError, json_response};
 
 /// Far above the length of a link's code.
 const CODE_MAX_BYTES: usize = 256;
 
-pub(crate) async fn link(Extension(access): Extension<Access>) -> Result<Response, RouteError> {
-    access.require_administrator().map_err(|refusal| refusal.into_error(true))?;
+pub(crate) async fn link(
+    Extension(access): Extension<Access>,
+    headers: HeaderMap,
+) -> Result<Response, RouteError> {
+    if headers.contains_key(BROWSER_HEADER) {
+        let text = "a browser's session cannot renew itself; `oxkeeper console` prints a new link";
+        return Err(RouteError::new(StatusCode::FORBIDDEN, text));
+    }
+    // The commands prove the token unasked. In a user's link it would outlast that user's rights.
+    let access =
+        if access.digest_credentials().is_some() { access.without_token() } else { access };
+    access
+        .require_administrator()
+        .map_err(|refusal| refusal.into_error(has_credentials(&headers)))?;
     let console = &access.config().admin.console;
     if access.admin_port() == 0 || console.is_displaced || console.mode == ConsoleMode::Off {
         let text =

@@ -18,9 +18,8 @@ pub enum Denial {
     #[error("oxkeeper.admin.superUserOnly is set; {SUPER_USER}")]
     SuperUserOnly,
     #[error(
-        "nodes are served over HTTP only after a login that this server can verify, unless \
-         oxkeeper.admin.openData=true; `oxkeeper console` signs a browser in. For the commands: \
-         {ADMINISTRATOR}"
+        "this needs a login that the server can verify: {ADMINISTRATOR}. A browser takes the link of \
+         `oxkeeper console`, and oxkeeper.admin.openData=true serves nodes without a login"
     )]
     LoginRequired,
     #[error("this needs an administrator: {ADMINISTRATOR}, or {SUPER_USER}")]

@@ -11,8 +11,8 @@ use tracing::warn;
 #[derive(Debug)]
 pub(crate) struct OwnToken {
     pub(crate) token: Token,
-    /// Set once the file is written.
-    location: OnceLock<Location>,
+    /// Set once the file is written, or has failed.
+    location: OnceLock<Option<Location>>,
 }
 
 /// Removes the token's file when the server stops.
@@ -27,19 +27,20 @@ impl OwnToken {
     /// could have collected a proof for it.
     pub(crate) fn publish(&self, snap_dir: &Path) -> TokenFile {
         let path = snap_dir.join(FILE_NAME);
-        match self.token.write(snap_dir) {
-            Ok(location) => drop(self.location.set(location)),
-            Err(error) => warn!(
+        let written = self.token.write(snap_dir).inspect_err(|error| {
+            warn!(
                 "Cannot write {}: {error}. Until the next start, administrators need a login on this \
                  host too",
                 path.display()
-            ),
-        }
+            );
+        });
+        self.location.get_or_init(|| written.ok());
         TokenFile(path)
     }
 
+    /// It waits for [`OwnToken::publish`], because the admin port opens a moment earlier.
     pub(crate) fn location(&self) -> Option<&Location> {
-        self.location.get()
+        self.location.wait().as_ref()
     }
 }
 
