@@ -44,7 +44,7 @@ pub struct AdminClient {
     urls: Vec<Url>,
     authorization: Option<HeaderValue>,
     own_ports: OwnPorts,
-    options: Options,
+    options: Arc<Options>,
 }
 
 impl AdminClient {

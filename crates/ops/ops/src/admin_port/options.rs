@@ -61,7 +61,7 @@ impl Options {
             urls,
             authorization,
             own_ports: OwnPorts::default(),
-            options: self.clone(),
+            options: Arc::new(self.clone()),
         })
     }
 

@@ -83,7 +83,7 @@ impl AdminClient {
         let client = match url.domain() {
             Some(name) => {
                 let only_address = Some((name.to_owned(), address));
-                Options { only_address, ..self.options.clone() }.open(urls).ok()?
+                Options { only_address, ..Options::clone(&self.options) }.open(urls).ok()?
             }
             None => AdminClient { urls, own_ports: OwnPorts::default(), ..self.clone() },
         };
