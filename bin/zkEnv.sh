@@ -96,11 +96,15 @@ report_return() {
 # Whether standard input has an error in the form "FILE: line N: ...", in any language. A missing
 # Java, locale or resource limit costs no protection.
 has_shell_error() {
-  local text file error='^([^:]+): [^0-9]*([0-9]+)' harmless='(^|[ ;])(JAVA(_HOME|_BIN|_CMD|_VERSION)?=|ulimit )'
+  local text file error='^([^:]+): [^0-9]*([0-9]+)'
+  local harmless='^[[:space:]]*(if [^;]*; *then +)?((export +)?JAVA(_HOME|_BIN|_CMD|_VERSION)?=|ulimit )'
   # The status of a pipeline hides this, and pipefail would change what the file's conditions find.
   local unread='^(cat|grep|sed|[gm]?awk|head|tail|cut|jq): .*(No such file|Permission denied)'
+  local condition='^[[:space:]]*(#|(if|elif|while|until) )|&&|[|][|]'
   while IFS= read -r text; do
-    [[ "$text" =~ $unread ]] && return 0
+    if [[ "$text" =~ $unread ]]; then
+      grep -aE "${BASH_REMATCH[1]} [^|]*[|]" "$ZOO_ENV_FILE" | grep -aqvE "$harmless|$condition" && return 0
+    fi
     [[ "$text" != *setlocale* && "$text" =~ $error ]] || continue
     file="${BASH_REMATCH[1]}"
     [ -f "$file" ] && ! [[ "$(sed -n "${BASH_REMATCH[2]}p" "$file")" =~ $harmless ]] && return 0

@@ -87,16 +87,18 @@ pub(super) fn id_of_host(lines: &List, host_name: &str) -> i64 {
     if let [id] = ids_where(&|line| line.starts_with("0.0.0.0:") || line.starts_with("[::]:"))[..] {
         return id;
     }
-    let Some(ordinal) = ordinal_of(&own) else { return 1 };
+    let Some((stem, ordinal)) = split_ordinal(&own) else { return 1 };
     let id = i64::from(ordinal) + 1;
     // An unlisted `zk-3` must not become a second server 1.
-    let is_first = |line: &&str| servers.len() == 1 || has_own_address(line);
+    let is_sibling = |line: &str| split_ordinal(&label(line)).is_some_and(|(it, _)| it == stem);
+    let is_first = |line: &&str| !is_sibling(line) && (servers.len() == 1 || has_own_address(line));
     if !servers.contains_key(&id) && servers.get(&1).is_some_and(is_first) { 1 } else { id }
 }
 
-/// The number of a pod of a stateful set, as in `zk-2`.
-fn ordinal_of(host: &str) -> Option<u8> {
-    host.rsplit_once('-')?.1.parse().ok()
+/// The name of a stateful set and the number of its pod, as in `zk-2`.
+fn split_ordinal(host: &str) -> Option<(&str, u8)> {
+    let (stem, ordinal) = host.rsplit_once('-')?;
+    Some((stem, ordinal.parse().ok()?))
 }
 
 /// Whether the host of a server's line is this machine.

@@ -463,6 +463,8 @@ fn the_ordinal_of_a_host_is_its_id_only_in_a_list_that_it_may_belong_to() {
         assert_eq!(id_with(name, "server.1=127.0.0.1:1:2;2181 server.3=b:1:2;2181"), Ok(1));
         assert_eq!(id_with(name, "server.1=a:1:2;2181 server.2=b:1:2;2181"), Ok(2));
         assert_eq!(id_with(name, "server.1=0.0.0.0:1:2;2181 server.2=b:1:2;2181"), Ok(1));
+        assert_eq!(id_with(name, "server.1=zk-0.zk-hs:1:2;2181"), Ok(2));
+        assert_eq!(id_with(name, "server.1=zk-0:1:2;2181 server.3=zk-2:1:2;2181"), Ok(2));
         assert_eq!(id_with(name, "server.1=192.0.2.77:1:2;2181 server.3=b:1:2;2181"), Ok(2));
     }
 }

@@ -20,6 +20,7 @@ fn a_file_that_fails_stops_the_start_and_no_other_command() {
         "SERVER_JVMFLAGS = -Da=1",
         "SERVER_JVMFLAGS=${A!b}",
         ". /missing/flags",
+        ". /missing/flags; export JAVA_HOME=/usr",
         "SERVER_JVMFLAGS=$(cat /missing/flags)",
         "SERVER_JVMFLAGS=$(LC_ALL=C cat /missing/flags | xargs)",
         "export SERVER_JVMFLAGS=\"$(cat /missing/flags)\"",
@@ -77,6 +78,9 @@ fn a_harmless_file_starts() {
         ". /missing/flags 2> /dev/null || true",
         "echo 'Note: 2 flags' >&2",
         "export JAVA_HOME=$(dirname $(readlink -f $(which missing-java)))",
+        "if grep -q a /missing/release; then A=1; fi",
+        "A=$(cat /missing/limit || echo 1)",
+        "JAVA_VERSION=$(grep JAVA /missing/release | cut -d= -f2)",
         "export LC_ALL=xx_XX.missing",
         "ulimit -n never",
     ] {
