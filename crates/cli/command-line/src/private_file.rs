@@ -43,6 +43,22 @@ pub fn prepare_to_replace(file: &File, target: &Path, is_private: bool) -> io::R
     file.set_permissions(existing.permissions())
 }
 
+/// Creates a file for a copy of the values in `original`. It is no more readable than that, and has its
+/// owner, where the system allows that.
+#[cfg_attr(windows, expect(unused_variables))]
+pub fn create_like(original: &Path, path: &Path) -> io::Result<File> {
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::{MetadataExt, OpenOptionsExt, fchown};
+        let original = fs::metadata(original)?;
+        let file = File::options().write(true).create_new(true).mode(original.mode()).open(path)?;
+        let _ = fchown(&file, Some(original.uid()), Some(original.gid()));
+        Ok(file)
+    }
+    #[cfg(windows)]
+    File::create_new(path)
+}
+
 /// The umask cannot be read without changing it, but a new file shows it.
 fn follow_umask(file: &File, target: &Path) -> io::Result<()> {
     let mut builder = tempfile::Builder::new();

@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
+use command_line::private_file::create_like;
 use proto::Zxid;
 
 use super::frames::{Damage, Frames, frame};
@@ -92,9 +93,10 @@ pub(super) fn chop(
 fn copy(path: &Path, target: &Path, zxid: Zxid, console: &mut Console<'_>) -> Result<bool, Damage> {
     let dates = DateFormatter::system();
     let mut frames = Frames::open(path)?;
-    let file = File::create(target)?;
-    // The copy has the same values, so it is no more readable than the log.
-    file.set_permissions(fs::metadata(path)?.permissions())?;
+    let file = match create_like(path, target) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => File::create(target)?,
+        created => created?,
+    };
     let mut out = BufWriter::with_capacity(256 << 10, file);
     let header = frames.header()?;
     if !header.is_log() {

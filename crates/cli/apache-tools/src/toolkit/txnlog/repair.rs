@@ -40,13 +40,12 @@ impl Repair {
         header: Header,
         preallocate_bytes: u64,
     ) -> Result<Self, Failure> {
-        let file = File::create_new(&path).map_err(|_| target_exists(&path))?;
-        // The copy has the same values, so it is no more readable than the log.
-        let closed = std::fs::metadata(log).and_then(|log| file.set_permissions(log.permissions()));
+        let file = command_line::private_file::create_like(log, &path)
+            .map_err(|_| target_exists(&path))?;
         let len = HEADER_LEN as u64;
         let file = BufWriter::with_capacity(256 << 10, file);
         let mut repair = Repair { path, file, position: len, len, preallocate_bytes, fixed: 0 };
-        let written = closed.and_then(|()| repair.file.write_all(&header.0));
+        let written = repair.file.write_all(&header.0);
         repair.check(written)?;
         Ok(repair)
     }
