@@ -9,6 +9,7 @@ use tempfile::TempDir;
 use testkit::client::{Client, Hello};
 use testkit::ensemble::EnsembleOptions;
 use testkit::java::ServerKind::Ox;
+use testkit::poll::eventually;
 use testkit::process::loopback;
 
 use crate::program::{Server, configuration, oxkeeper, texts};
@@ -26,6 +27,8 @@ fn run(arguments: &[&str]) -> (i32, String, String) {
 fn write(folder: &TempDir, nodes: &[(&str, &[u8])]) -> String {
     let config = configuration(folder, LINES);
     let mut server = Server::start(&["server", RAISED, &config], folder.path());
+    // The first snapshot begins a new log, and the tests expect a single one.
+    eventually(|| folder.path().join("data/version-2/snapshot.0").exists());
     let mut client = Client::connect(loopback(server.port), &Hello::default()).unwrap();
     for (path, data) in nodes {
         client.create(path, data, 0).unwrap();

@@ -14,7 +14,7 @@ fn prepare(host: &Host, lines: &str) {
 fn write(host: &Host, count: usize) {
     host.root(&format!(
         "value=$(head -c 50000 /dev/zero | tr '\\0' x)
-         for _ in $(seq {count}); do echo \"set / $value\"; done |
+         for _ in $(seq {count}); do echo \"set --yes / $value\"; done |
          timeout 120 {HOME}/lib/oxkeeper cli -server 127.0.0.1:2181 --fail-fast > /dev/null"
     ));
 }

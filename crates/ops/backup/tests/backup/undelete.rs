@@ -1,5 +1,6 @@
 use std::io::{Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::sync::{Arc, Mutex};
 use std::{io, thread};
 
 use proto::{EphemeralType, Id, OpCode, SessionId, perms};
@@ -165,35 +166,37 @@ fn with_a_deletion(shell: &mut Shell, name: &str) -> (ServerProcess, String) {
 
 /// Passes on sessions but no four-letter words, so that the server does not tell its admin port.
 /// The clients are told that their session is `session`. `companion` ends with the first of them.
-fn proxy(
-    server: SocketAddr,
-    session: Option<SessionId>,
-    mut companion: Option<Client>,
-) -> SocketAddr {
+fn proxy(server: SocketAddr, session: Option<SessionId>, companion: Option<Client>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
-    let is_session = |client: &TcpStream| {
+    let companion = Arc::new(Mutex::new(companion));
+    let serve = move |client: TcpStream| {
         let mut first = [1];
-        client.peek(&mut first).is_ok() && first == [0]
+        if client.peek(&mut first).is_err() || first != [0] {
+            return;
+        }
+        let server = TcpStream::connect(server).unwrap();
+        let back = (server.try_clone().unwrap(), client.try_clone().unwrap());
+        for ((mut from, mut to), session) in [((client, server), None), (back, session)] {
+            let companion = companion.lock().unwrap().take();
+            thread::spawn(move || {
+                let _companion = companion;
+                if let Some(session) = session {
+                    // The length, the protocol version, the timeout and the session id.
+                    let mut start = [0; 20];
+                    from.read_exact(&mut start)?;
+                    start[12..].copy_from_slice(&session.0.to_be_bytes());
+                    to.write_all(&start)?;
+                }
+                io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both))
+            });
+        }
     };
     thread::spawn(move || {
-        for client in listener.incoming().flatten().filter(is_session) {
-            let server = TcpStream::connect(server).unwrap();
-            let back = (server.try_clone().unwrap(), client.try_clone().unwrap());
-            for ((mut from, mut to), session) in [((client, server), None), (back, session)] {
-                let companion = companion.take();
-                thread::spawn(move || {
-                    let _companion = companion;
-                    if let Some(session) = session {
-                        // The length, the protocol version, the timeout and the session id.
-                        let mut start = [0; 20];
-                        from.read_exact(&mut start)?;
-                        start[12..].copy_from_slice(&session.0.to_be_bytes());
-                        to.write_all(&start)?;
-                    }
-                    io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both))
-                });
-            }
+        for client in listener.incoming().flatten() {
+            // One connection may be silent while its client asks a question on another.
+            let serve = serve.clone();
+            thread::spawn(move || serve(client));
         }
     });
     address
