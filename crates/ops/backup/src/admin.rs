@@ -109,6 +109,10 @@ impl Admin {
         wait_for(self.ask_status(query))
     }
 
+    pub(crate) fn has_login(&self) -> bool {
+        self.client.has_login()
+    }
+
     /// As [`Admin::status`], for asking several servers at once.
     pub async fn ask_status(&self, query: &[(&str, String)]) -> Result<Status> {
         self.client.find_token(&self.url).await?;

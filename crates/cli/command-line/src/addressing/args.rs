@@ -118,8 +118,11 @@ impl TargetArgs {
         }
         // A script that ignores the context must not take its login elsewhere either.
         let home = match variable(CONTEXT_VARIABLE)? {
-            Some(name) if !variables.has_address() => Contexts::load()?.get(&name)?,
-            _ => variables.clone(),
+            Some(name) if !variables.has_address() => {
+                let found = Contexts::load().and_then(|contexts| contexts.get(&name));
+                if self.ignores_implied_context { found.ok() } else { Some(found?) }
+            }
+            _ => Some(variables.clone()),
         };
         let named = match &self.context {
             Some(name) if !self.settings.has_address() => Contexts::load()?.get(name)?,
@@ -134,7 +137,10 @@ impl TargetArgs {
             }
             _ => self.settings.clone(),
         };
-        if !home.has_address() || Addresses::of(&home).cover(&Addresses::of(&named), arguments) {
+        let is_home = |home: Settings| {
+            !home.has_address() || Addresses::of(&home).cover(&Addresses::of(&named), arguments)
+        };
+        if home.is_some_and(is_home) {
             return Ok(variables);
         }
         if named.auth.is_empty() && self.settings.auth.is_empty() {

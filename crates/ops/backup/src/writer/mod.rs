@@ -147,15 +147,16 @@ impl Writer<'_> {
             match self.back_up(server, false) {
                 Err(Obstacle::Gap) => with_gap = with_gap.or(Some(server)),
                 Err(temporary @ Obstacle::Temporary(_)) => obstacle = Some(temporary),
-                // Another server may admit the caller, as its own does by the token.
+                Err(other @ Obstacle::Fatal(Error::Unsupported(_))) => {
+                    obstacle = obstacle.or(Some(other))
+                }
+                // This machine's server may admit the caller by its token.
                 Err(
-                    other @ Obstacle::Fatal(
-                        Error::Unsupported(_)
-                        | Error::Admin(AdminError::Refused {
-                            status: StatusCode::UNAUTHORIZED, ..
-                        }),
-                    ),
-                ) => obstacle = obstacle.or(Some(other)),
+                    other @ Obstacle::Fatal(Error::Admin(AdminError::Refused {
+                        status: StatusCode::UNAUTHORIZED,
+                        ..
+                    })),
+                ) if !server.has_login() => obstacle = obstacle.or(Some(other)),
                 Err(Obstacle::Destination(Error::Full { .. }))
                     if self.destination.is_all_expired() && self.skip_log(server) =>
                 {

@@ -53,6 +53,11 @@ impl AdminClient {
         &self.urls
     }
 
+    /// Whether the user has given a password.
+    pub fn has_login(&self) -> bool {
+        self.authorization.is_some()
+    }
+
     /// A request with the user's credentials. `route` begins with a slash.
     pub fn request(&self, method: Method, server: &Url, route: &str) -> RequestBuilder {
         if let Some(own) = self.own_ports.of(server) {
