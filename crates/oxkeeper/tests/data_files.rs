@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use rustix::process::Signal;
 use tempfile::TempDir;
@@ -10,12 +11,12 @@ use testkit::client::{Client, Hello};
 use testkit::ensemble::EnsembleOptions;
 use testkit::java::ServerKind::Ox;
 use testkit::poll::eventually;
-use testkit::process::loopback;
+use testkit::process::{four_letter_word, loopback};
 
 use crate::program::{Server, configuration, oxkeeper, texts};
 
 const LINES: &str = "clientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n\
-                     preAllocSize=64";
+                     preAllocSize=64\n4lw.commands.whitelist=mntr";
 const LARGE_BYTES: usize = 5_000_000;
 const RAISED: &str = "-Djute.maxbuffer=8000000";
 
@@ -27,8 +28,9 @@ fn run(arguments: &[&str]) -> (i32, String, String) {
 fn write(folder: &TempDir, nodes: &[(&str, &[u8])]) -> String {
     let config = configuration(folder, LINES);
     let mut server = Server::start(&["server", RAISED, &config], folder.path());
-    // The first snapshot begins a new log, and the tests expect a single one.
-    eventually(|| folder.path().join("data/version-2/snapshot.0").exists());
+    // The snapshot of each start begins a new log, and the tests expect a single one.
+    let metrics = || four_letter_word(loopback(server.port), "mntr", Duration::from_secs(10));
+    eventually(|| metrics().unwrap().contains("zk_cnt_snapshottime\t1"));
     let mut client = Client::connect(loopback(server.port), &Hello::default()).unwrap();
     for (path, data) in nodes {
         client.create(path, data, 0).unwrap();
