@@ -93,18 +93,25 @@ report_return() {
     echo "${BASH_SOURCE[1]}: line ${BASH_LINENO[0]}: $BASH_COMMAND" >&2
 }
 
+# Whether the environment file lets the tool $1 fail: it stands in a condition or in a line that
+# matches $2, and in no other pipeline.
+may_fail() {
+  local uses allowed="$2|^[[:space:]]*(if|elif|while|until) [^;]*$1 |$1 [^;]*(&&|[|][|])"
+  uses="$(grep -aw -- "$1" "$ZOO_ENV_FILE" | grep -av '^[[:space:]]*#')"
+  grep -aqE "$allowed" <<< "$uses" && ! grep -avE "$allowed" <<< "$uses" | grep -aq '[|]'
+}
+
 # Whether standard input has an error in the form "FILE: line N: ...", in any language. A missing
 # Java, locale or resource limit costs no protection.
 has_shell_error() {
   local text file error='^([^:]+): [^0-9]*([0-9]+)'
-  local harmless='^[[:space:]]*(if [^;]*; *then +)?((export +)?JAVA(_HOME|_BIN|_CMD|_VERSION)?=|ulimit )'
+  local guard='if [^;]*; *then +|\[.*\] *(&&|[|][|]) *'
+  local setting='((export|readonly|declare -x) +)?JAVA(_HOME|_BIN|_CMD|_VERSION)?=|ulimit '
+  local harmless="^[[:space:]]*($guard)?(($setting)[^;]*;? *)+(fi)?[[:space:]]*\$"
   # The status of a pipeline hides this, and pipefail would change what the file's conditions find.
   local unread='^(cat|grep|sed|[gm]?awk|head|tail|cut|jq): .*(No such file|Permission denied)'
-  local condition='^[[:space:]]*(#|(if|elif|while|until) )|&&|[|][|]'
   while IFS= read -r text; do
-    if [[ "$text" =~ $unread ]]; then
-      grep -aE "${BASH_REMATCH[1]} [^|]*[|]" "$ZOO_ENV_FILE" | grep -aqvE "$harmless|$condition" && return 0
-    fi
+    [[ "$text" =~ $unread ]] && ! may_fail "${BASH_REMATCH[1]}" "$harmless" && return 0
     [[ "$text" != *setlocale* && "$text" =~ $error ]] || continue
     file="${BASH_REMATCH[1]}"
     [ -f "$file" ] && ! [[ "$(sed -n "${BASH_REMATCH[2]}p" "$file")" =~ $harmless ]] && return 0

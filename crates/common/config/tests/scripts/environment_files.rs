@@ -20,6 +20,8 @@ fn a_file_that_fails_stops_the_start_and_no_other_command() {
         "SERVER_JVMFLAGS = -Da=1",
         "SERVER_JVMFLAGS=${A!b}",
         ". /missing/flags",
+        "export JAVA_HOME=/usr; . /missing/flags",
+        "[ -z \"$A\" ] && SERVER_JVMFLAGS=$(LC_ALL=C cat /missing/flags | xargs)",
         ". /missing/flags; export JAVA_HOME=/usr",
         "SERVER_JVMFLAGS=$(cat /missing/flags)",
         "SERVER_JVMFLAGS=$(LC_ALL=C cat /missing/flags | xargs)",
@@ -81,6 +83,7 @@ fn a_harmless_file_starts() {
         "if grep -q a /missing/release; then A=1; fi",
         "A=$(cat /missing/limit || echo 1)",
         "JAVA_VERSION=$(grep JAVA /missing/release | cut -d= -f2)",
+        "[ -z \"$A\" ] && ulimit -n never",
         "export LC_ALL=xx_XX.missing",
         "ulimit -n never",
     ] {
