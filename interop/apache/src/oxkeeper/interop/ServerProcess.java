@@ -35,6 +35,11 @@ public final class ServerProcess {
     /** What the tests need themselves, and what a server of an earlier test left behind. */
     private static final Pattern NOT_A_SETTING =
             Pattern.compile("zookeeper\\.(junit\\.threadid|(server|group|weight)\\..*)");
+    /**
+     * The login class of AuthTest, which refuses everybody. Oxkeeper does not start with a Java class; it
+     * refuses the same logins because it does not know their scheme.
+     */
+    private static final String REFUSING_PROVIDER = "org.apache.zookeeper.test.InvalidAuthProvider";
 
     private final Path config;
     private final Process process;
@@ -128,6 +133,7 @@ public final class ServerProcess {
                 settings.setProperty(name.substring(PREFIX.length()), all.getProperty(name));
             }
         }
+        settings.values().remove(REFUSING_PROVIDER);
         return settings;
     }
 
