@@ -78,52 +78,69 @@ refuse_env_file() {
   exit 1
 }
 
-# The trap for a command that fails outside of a condition with the status $1. It reports that as
-# the shell reports its own errors, and without the command, which may hold a password.
-report_failure() {
-  # These only pass on the result of a test, or of a command that has been reported.
-  local harmless='^(\[|\(\(|(\.|source|eval|test|grep) |[A-Za-z0-9_]+=)'
-  [[ "$1" = 1 && "$BASH_COMMAND" =~ $harmless ]] ||
-    echo "${BASH_SOURCE[1]}: line ${BASH_LINENO[0]}: status $1" >&2
+# While a file runs, its standard error goes to ZOO_ENV_OUTPUT, and the traps below add these marks.
+# The commands stay in memory, because they may hold passwords.
+ZOO_ENV_NEXT=$'\036' ZOO_ENV_FAILED=$'\025' ZOO_ENV_PIPE_FAILED=$'\026'
+
+add_mark() {
+  printf %s "$1" >> "$ZOO_ENV_OUTPUT"
 }
 
-# The trap before each command. The status of a file does not tell this from a false last test.
-report_return() {
-  [[ "$BASH_COMMAND" != "return "[1-9]* || "${FUNCNAME[1]}" != source* ]] ||
-    echo "${BASH_SOURCE[1]}: line ${BASH_LINENO[0]}: $BASH_COMMAND" >&2
+# The trap before each command.
+mark_command() {
+  if ((BASH_SUBSHELL > ZOO_ENV_DEPTH)); then
+    # The option pipefail would show the same, but it changes what the file's conditions find.
+    trap '[[ "${PIPESTATUS[*]}" != *[1-9]*" "* ]] || add_mark "$ZOO_ENV_PIPE_FAILED"' EXIT
+    return
+  fi
+  ZOO_ENV_COMMANDS+=("$BASH_COMMAND")
+  ZOO_ENV_LINES+=("${BASH_LINENO[0]}")
+  add_mark "$ZOO_ENV_NEXT"
+  # The status of a file does not tell a "return 1" from a last test that is false.
+  [[ "$BASH_COMMAND" != "return "[1-9]* || "${FUNCNAME[1]}" != source* ]] || add_mark "$ZOO_ENV_FAILED"
 }
 
-# Whether the environment file lets the tool $1 fail: it stands in a condition or in a line that
-# matches $2, and in no other pipeline.
-may_fail() {
-  local uses allowed="$2|^[[:space:]]*(if|elif|while|until) [^;]*$1 |$1 [^;]*(&&|[|][|])"
-  uses="$(grep -aw -- "$1" "$ZOO_ENV_FILE" | grep -av '^[[:space:]]*#')"
-  grep -aqE "$allowed" <<< "$uses" && ! grep -avE "$allowed" <<< "$uses" | grep -aq '[|]'
+# The trap for a command that ends with the status $1 outside of a condition.
+mark_failure() {
+  # The file's own status only repeats that of its last command.
+  [[ "$BASH_COMMAND" != *'"$ZOO_ENV_FILE"'* ]] || return 0
+  # From these commands, status 1 is the answer "no", or the status of a command that has a mark.
+  local answers='^(\[|\(\(|(\.|source|eval|test|grep) |[A-Za-z0-9_]+=)'
+  [[ "$1" = 1 && "$BASH_COMMAND" =~ $answers ]] || add_mark "$ZOO_ENV_FAILED"
 }
 
-# Whether standard input has an error in the form "FILE: line N: ...", in any language. A missing
-# Java, locale or resource limit costs no protection.
-has_shell_error() {
-  local text file error='^([^:]+): [^0-9]*([0-9]+)'
-  local guard='if [^;]*; *then +|\[.*\] *(&&|[|][|]) *'
-  local setting='((export|readonly|declare -x) +)?JAVA(_HOME|_BIN|_CMD|_VERSION)?=|ulimit '
-  local harmless="^[[:space:]]*($guard)?(($setting)[^;]*;? *)+(fi)?[[:space:]]*\$"
-  # The status of a pipeline hides this, and pipefail would change what the file's conditions find.
-  local unread='^(cat|grep|sed|[gm]?awk|head|tail|cut|jq): .*(No such file|Permission denied)'
-  while IFS= read -r text; do
-    [[ "$text" =~ $unread ]] && ! may_fail "${BASH_REMATCH[1]}" "$harmless" && return 0
-    [[ "$text" != *setlocale* && "$text" =~ $error ]] || continue
-    file="${BASH_REMATCH[1]}"
-    [ -f "$file" ] && ! [[ "$(sed -n "${BASH_REMATCH[2]}p" "$file")" =~ $harmless ]] && return 0
-  done
-  return 1
+# Whether the command $1 sets only what Java needs, so that its failure costs no protection.
+is_for_java() {
+  local setting='^(((export|readonly|declare -x) +)?JAVA(_HOME|_BIN|_CMD|_VERSION)?=|ulimit )'
+  [[ "$1" =~ $setting && "$1" != *FLAGS* ]]
 }
 
-# Moves what the file has printed to ZOO_ENV_ERRORS, and shows its beginning.
-show_env_output() {
-  ZOO_ENV_ERRORS="$(< "$ZOO_ENV_OUTPUT")"
+# Whether the command $1 in line $2 has failed, given the marks and messages $3 that follow it.
+has_failed() {
+  local text="${3//[$ZOO_ENV_FAILED$ZOO_ENV_PIPE_FAILED]/}" message
+  # The shell reports "FILE: line N: ..." in any language, also for a later line that it cannot run.
+  local shell_error='^([^:]+): [^0-9]*([0-9]+)'
+  while IFS= read -r message; do
+    [[ "$message" != *setlocale* && "$message" =~ $shell_error && -f "${BASH_REMATCH[1]}" ]] || continue
+    [ "${BASH_REMATCH[2]}" = "$2" ] && is_for_java "$1" || return 0
+  done <<< "$text"
+  # Without a message, a failure inside a pipeline is a search that found nothing.
+  [[ "$3" == *"$ZOO_ENV_FAILED"* || ("$3" == *"$ZOO_ENV_PIPE_FAILED"* && -n "$text") ]] && ! is_for_java "$1"
+}
+
+# Shows the beginning of what the file has printed, and refuses the start if a command has failed.
+check_env_output() {
+  local output after at=0
+  output="$(< "$ZOO_ENV_OUTPUT")"
   rm -f -- "$ZOO_ENV_OUTPUT"
-  [ -z "$ZOO_ENV_ERRORS" ] || printf '%.2000s\n' "$ZOO_ENV_ERRORS" >&2
+  after="$(tr -d "$ZOO_ENV_NEXT$ZOO_ENV_FAILED$ZOO_ENV_PIPE_FAILED" <<< "$output")"
+  [ -z "$after" ] || printf '%.2000s\n' "$after" >&2
+  while IFS= read -r -d "$ZOO_ENV_NEXT" after; do
+    if has_failed "${ZOO_ENV_COMMANDS[at]}" "${ZOO_ENV_LINES[at]}" "$after"; then
+      refuse_env_file "it fails. Correct it, or append \"2> /dev/null || true\" to a harmless command."
+    fi
+    at=$((at + 1))
+  done <<< "${output#*"$ZOO_ENV_NEXT"}$ZOO_ENV_NEXT"
 }
 
 # Whether the shell can source a file as it is.
@@ -133,9 +150,10 @@ is_plain_text() {
 
 # A function, so that a "return" in the file ends only the file.
 source_as_plain_text() {
-  eval "$(plain_text "$1")"
+  eval "$(plain_text "$ZOO_ENV_FILE")"
 }
 
+# An environment file may change the arguments.
 ZOO_ENV_IS_START=false
 starts_server "$1" && ZOO_ENV_IS_START=true
 for ZOO_ENV_FILE in zookeeper-env.sh java.env; do
@@ -148,33 +166,31 @@ for ZOO_ENV_FILE in zookeeper-env.sh java.env; do
     refuse_env_file "it cannot be read. Make it a file that this user can read, or remove it."
   fi
   if ! "$ZOO_ENV_IS_START"; then
-    if is_plain_text "$ZOO_ENV_FILE"; then . "$ZOO_ENV_FILE"; else source_as_plain_text "$ZOO_ENV_FILE"; fi
+    if is_plain_text "$ZOO_ENV_FILE"; then . "$ZOO_ENV_FILE"; else source_as_plain_text; fi
     continue
   fi
   # The shell goes on after most errors, and only its output shows them.
   ZOO_ENV_OUTPUT="$(mktemp /dev/shm/zkEnv.XXXXXX 2> /dev/null || mktemp)" ||
     refuse_env_file "its errors cannot be recorded. Set TMPDIR to a writable directory."
   ZOO_ENV_TRAPS="$(trap -p DEBUG ERR EXIT)"
+  ZOO_ENV_DEPTH="$BASH_SUBSHELL" ZOO_ENV_COMMANDS=() ZOO_ENV_LINES=()
   # With -E and -T, traps also apply in functions, command substitutions and sourced files.
   set -ET
   # The file may end the script.
-  trap show_env_output EXIT
-  trap report_return DEBUG
-  trap 'report_failure $?' ERR
+  trap 'trap - DEBUG ERR; check_env_output' EXIT
+  trap mark_command DEBUG
+  trap 'mark_failure $?' ERR
   if is_plain_text "$ZOO_ENV_FILE"; then
     . "$ZOO_ENV_FILE"
   else
-    source_as_plain_text "$ZOO_ENV_FILE"
-  fi 2> "$ZOO_ENV_OUTPUT"
+    source_as_plain_text
+  fi 2>> "$ZOO_ENV_OUTPUT"
   trap - DEBUG ERR EXIT
   set +ET
   eval "$ZOO_ENV_TRAPS"
-  show_env_output
-  if has_shell_error <<< "$ZOO_ENV_ERRORS"; then
-    refuse_env_file "it fails. Correct it, or append \"2> /dev/null || true\" to a harmless command."
-  fi
+  check_env_output
 done
-unset ZOO_ENV_IS_START ZOO_ENV_OUTPUT ZOO_ENV_TRAPS ZOO_ENV_ERRORS
+unset "${!ZOO_ENV_@}"
 
 ZOO_LOG_DIR="${ZOO_LOG_DIR:-$ZOOKEEPER_PREFIX/logs}"
 

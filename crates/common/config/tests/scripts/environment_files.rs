@@ -25,6 +25,9 @@ fn a_file_that_fails_stops_the_start_and_no_other_command() {
         ". /missing/flags; export JAVA_HOME=/usr",
         "SERVER_JVMFLAGS=$(cat /missing/flags)",
         "SERVER_JVMFLAGS=$(LC_ALL=C cat /missing/flags | xargs)",
+        "SERVER_JVMFLAGS=$(sh -c /missing/vault | head -1)",
+        "export JAVA_HOME=/usr SERVER_JVMFLAGS=$(cat /missing/flags)",
+        "export JAVA_HOME=/usr\nwhile read -r flag; do A=$flag; done < /missing/flags",
         "export SERVER_JVMFLAGS=\"$(cat /missing/flags)\"",
         "export SERVER_JVMFLAGS=\"$(< /missing/flags)\"",
         "[ -r /missing/flags ] || return 1",
@@ -85,12 +88,17 @@ fn a_harmless_file_starts() {
         "JAVA_VERSION=$(grep JAVA /missing/release | cut -d= -f2)",
         "[ -z \"$A\" ] && ulimit -n never",
         "export LC_ALL=xx_XX.missing",
+        "[ -n \"$A\" ] || JAVA_HOME=$(/missing/java_home)",
+        "grep -q a /missing/release && A=1\nB=$(echo a | grep a | cut -c1)",
+        "A=$(cat /missing/limit || echo 1)\nB=$(cat /dev/null | grep a | cut -c1)",
         "ulimit -n never",
     ] {
-        let prefix = Prefix::new();
-        fs::write(prefix.path("conf/java.env"), format!("SERVER_JVMFLAGS=-Da=1\n{last}\n"))
-            .unwrap();
-        let (run, _) = start(&prefix, "zkServer.sh", "start-foreground");
-        assert_eq!(run.stdout, "SERVER_JVMFLAGS=-Da=1\n", "{last}: {}", run.stderr);
+        for end in ["\n", "\r\n"] {
+            let prefix = Prefix::new();
+            let lines = format!("SERVER_JVMFLAGS=-Da=1{end}{last}{end}");
+            fs::write(prefix.path("conf/java.env"), lines).unwrap();
+            let (run, _) = start(&prefix, "zkServer.sh", "start-foreground");
+            assert_eq!(run.stdout, "SERVER_JVMFLAGS=-Da=1\n", "{last}: {}", run.stderr);
+        }
     }
 }
