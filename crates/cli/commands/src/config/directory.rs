@@ -27,7 +27,7 @@ pub(super) struct Directory {
     pending: Entries,
     /// Set before the first change, if there is a command to run.
     marker: Option<ExecMarker>,
-    /// Whether the user has agreed to replace files that no pull has written.
+    /// Whether the user has agreed to replace content that no pull has written.
     pub replaces_foreign_files: bool,
 }
 
@@ -80,7 +80,7 @@ impl Directory {
         self.manifest.entries().values().filter(is_pulled).count()
     }
 
-    /// The files that `entries` would replace although no pull has written them.
+    /// The files that `entries` would replace although no pull has written their content.
     pub fn foreign_files<'a>(&self, entries: &'a Entries) -> Vec<&'a str> {
         let is_foreign = |relative: &str, data: &[u8]| {
             self.resolve(relative).is_ok_and(|path| self.is_foreign(relative, &path, data))
@@ -99,8 +99,12 @@ impl Directory {
             return !existing.is_dir();
         }
         match self.manifest.entries().get(relative) {
-            Some(Known::Written { .. } | Known::Created(false)) => false,
-            Some(Known::Matched { matched }) if has_digest(path, matched) => false,
+            Some(Known::Created(false)) => false,
+            Some(Known::Written { written: known } | Known::Matched { matched: known })
+                if has_digest(path, known) =>
+            {
+                false
+            }
             _ => !has_content(path, &existing, data),
         }
     }

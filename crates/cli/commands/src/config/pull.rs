@@ -27,7 +27,7 @@ pub(super) struct Args {
     /// A shell command to run after files have changed, once all are written
     #[arg(long, value_name = "COMMAND")]
     exec: Option<OsString>,
-    /// Do not ask before replacing files that no pull wrote, or before deleting all files because
+    /// Do not ask before replacing content that no pull wrote, or before deleting all files because
     /// the subtree is empty
     #[arg(long, short)]
     yes: bool,
@@ -75,7 +75,7 @@ impl Args {
             && let foreign @ [first, ..] = &directory.foreign_files(&entries)[..]
         {
             confirm(&format!(
-                "this replaces {} in {} that no pull has written, the first being {first}",
+                "this replaces {} in {} whose content no pull has written, the first being {first}",
                 counted(foreign.len(), "file"),
                 self.dir.display()
             ))

@@ -101,7 +101,9 @@ impl Args {
             if attempt == 1 {
                 report_interruption(output, "the push may be incomplete; run it again")?;
             }
-            let result = self.apply(&client, &files, &tree, &transactions, &mut applied).await;
+            let root_acl = acls.get(self.path.as_str()).cloned().unwrap_or_else(|| self.acl());
+            let new_root = tree.is_empty().then_some(&root_acl);
+            let result = self.apply(&client, &files, new_root, &transactions, &mut applied).await;
             match result {
                 Ok(()) => return self.print_summary(&ops, applied, output),
                 Err(error) if is_conflict(&error) && attempt < ATTEMPTS_MAX => {}
@@ -156,10 +158,10 @@ impl Args {
                 Err(error) if error.code() == ErrorCode::NoNode => continue,
                 reply => reply?.0,
             };
-            if !is_world_readable(&acl) {
-                let is_usable = !acl.entries().iter().any(is_masked);
-                protected.insert(parent, if is_usable { acl } else { creator_only() });
-            }
+            protected.extend(inherited(acl).map(|acl| (parent, acl)));
+        }
+        if let Some(root) = new().find(|path| **path == self.path) {
+            protected.extend(inherited_from_above(client, root).await?.map(|acl| (&**root, acl)));
         }
         // Sorted by path, a parent precedes its children.
         for path in new() {
@@ -249,21 +251,22 @@ impl Args {
         if self.private { creator_only() } else { AclList::open() }
     }
 
+    /// `new_root` is the ACL of the root, if the push creates it.
     async fn apply(
         &self,
         client: &Client,
         files: &Files,
-        tree: &Tree,
+        new_root: Option<&AclList>,
         transactions: &[&[Op<'_>]],
         applied: &mut usize,
     ) -> Result<(), client::Error> {
         for ops in transactions {
             let send = || client.multi_with_nulls(ops, |path| self.is_directory(files, path));
             let mut result = send().await;
-            if tree.is_empty()
+            if let Some(acl) = new_root
                 && result.as_ref().is_err_and(|error| error.code() == ErrorCode::NoNode)
             {
-                let parents = recipes::Parents::create(client, &self.path, &self.acl()).await?;
+                let parents = recipes::Parents::create(client, &self.path, acl).await?;
                 result = send().await;
                 parents.finish().await?;
             }
@@ -288,6 +291,26 @@ impl Args {
         });
         output.result(text, &json).map(|()| 0)
     }
+}
+
+/// The ACL of a new child of a znode with `acl`; `None` if the child is open.
+fn inherited(acl: AclList) -> Option<AclList> {
+    let is_usable = !acl.entries().iter().any(is_masked);
+    (!is_world_readable(&acl)).then(|| if is_usable { acl } else { creator_only() })
+}
+
+/// What the new znode `path` inherits from its nearest ancestor that exists.
+async fn inherited_from_above(client: &Client, path: &str) -> Result<Option<AclList>, Failure> {
+    for ancestor in std::iter::successors(parent(path), |path| parent(path)) {
+        match client.acl(ancestor).await {
+            Ok((acl, _)) => return Ok(inherited(acl)),
+            Err(error) if error.code() == ErrorCode::NoNode => {}
+            // The ancestor is protected even from this client.
+            Err(error) if error.code() == ErrorCode::NoAuth => return Ok(Some(creator_only())),
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(None)
 }
 
 fn creator_only() -> AclList {
@@ -336,7 +359,9 @@ fn push_failure(error: client::Error, applied: usize) -> Failure {
         (ErrorCode::ConnectionLoss, _) => {
             "; if the servers have a lower jute.maxbuffer, pass it as -Djute.maxbuffer"
         }
-        (ErrorCode::InvalidAcl, _) => "; --private needs --auth, SASL or a client certificate",
+        (ErrorCode::InvalidAcl, _) => {
+            "; --private, or a protected parent, needs --auth, SASL or a client certificate"
+        }
         (_, 1..) => "; the push is incomplete, run it again",
         _ => "",
     };

@@ -165,7 +165,7 @@ fn a_watch_touches_only_what_has_changed_and_records_it() {
     fixture.await_file("out", "0 written, 1 deleted\n");
     assert_eq!(fixture.read("dst/b"), "local\n");
     drop(pull);
-    fixture.sh("zk delete /c/d; echo mine > dst/c; \"$OX\" config pull /c dst");
+    fixture.sh("zk delete /c/d; echo mine > dst/c; \"$OX\" config pull /c dst --yes");
     assert_eq!(fixture.sh("ls dst; cat dst/b"), "a\nb\nc\n1");
 }
 

@@ -93,6 +93,28 @@ fn a_pull_deletes_and_replaces_only_what_it_wrote() {
 }
 
 #[test]
+fn a_pull_asks_before_it_replaces_an_edit() {
+    let fixture = Fixture::new();
+    fixture.sh(r#"zk create -p /c/a 1; "$OX" config pull /c dir; echo mine > dir/a"#);
+    fixture.fails("config pull /c dir", 1, "replaces 1 file");
+    assert_eq!(fixture.read("dir/a"), "mine\n");
+    fixture.run("config pull /c dir --yes");
+    assert_eq!(fixture.read("dir/a"), "1");
+}
+
+#[test]
+fn a_new_subtree_is_protected_like_the_znode_above_it() {
+    let fixture = Fixture::new();
+    fixture.run(&format!("create /closed x --acl auth::cdrwa {OWNER}"));
+    fixture.sh("mkdir src; echo secret > src/db");
+    for root in ["/closed/child", "/closed/far/below"] {
+        fixture.run(&format!("config push src {root} {OWNER}"));
+        fixture.fails(&format!("get {root}/db"), 1, "ACL");
+        assert_eq!(fixture.run(&format!("get {root}/db {OWNER}")), "secret\n");
+    }
+}
+
+#[test]
 fn a_pull_reads_a_record_without_digests() {
     let fixture = Fixture::new();
     fixture.sh(r#"zk create -p /c/sub/a 1; zk create /c/b 1; "$OX" config pull /c dir
