@@ -74,83 +74,99 @@ starts_server() {
 }
 
 refuse_env_file() {
-  echo "No server is started, because $ZOO_ENV_FILE may hold security settings, and $1" >&2
+  echo "No server is started, because $ZOO_ENV_FILE may hold security settings, and $*" >&2
   exit 1
 }
 
 # While a file runs, its standard error goes to ZOO_ENV_OUTPUT, and the traps below add these marks.
-# The commands stay in memory, because they may hold passwords.
-ZOO_ENV_NEXT=$'\036' ZOO_ENV_FAILED=$'\025' ZOO_ENV_PIPE_FAILED=$'\026'
+# A suspect command has failed only if it has printed a message. Otherwise it has answered "no".
+ZOO_ENV_FAILED=$'\025' ZOO_ENV_SUSPECT=$'\026'
 
 add_mark() {
   printf %s "$1" >> "$ZOO_ENV_OUTPUT"
 }
 
+# Moves the marks and messages of the last command to ZOO_ENV_RESULTS.
+collect_result() {
+  IFS= read -r -d '' "ZOO_ENV_RESULTS[${#ZOO_ENV_COMMANDS[@]} - 1]" < "$ZOO_ENV_OUTPUT" || true
+  : >| "$ZOO_ENV_OUTPUT"
+}
+
 # The trap before each command.
-mark_command() {
+begin_command() {
   if ((BASH_SUBSHELL > ZOO_ENV_DEPTH)); then
-    # The option pipefail would show the same, but it changes what the file's conditions find.
-    trap '[[ "${PIPESTATUS[*]}" != *[1-9]*" "* ]] || add_mark "$ZOO_ENV_PIPE_FAILED"' EXIT
+    trap 'end_substitution "${PIPESTATUS[*]}"' EXIT
     return
   fi
+  # This trap also runs for the trap below, whose mark belongs to the last command.
+  [[ "$BASH_COMMAND" != "${ZOO_ENV_COMMANDS[${#ZOO_ENV_COMMANDS[@]} - 1]}" ]] || return 0
+  collect_result
   ZOO_ENV_COMMANDS+=("$BASH_COMMAND")
   ZOO_ENV_LINES+=("${BASH_LINENO[0]}")
-  add_mark "$ZOO_ENV_NEXT"
   # The status of a file does not tell a "return 1" from a last test that is false.
-  [[ "$BASH_COMMAND" != "return "[1-9]* || "${FUNCNAME[1]}" != source* ]] || add_mark "$ZOO_ENV_FAILED"
+  [[ "$BASH_COMMAND" != "return "[1-9]* || "${FUNCNAME[1]}" != source ]] || add_mark "$ZOO_ENV_FAILED"
+}
+
+# The trap after $(...), whose last pipeline has the statuses $1. The shell reports only the last of
+# them, and not in a condition. The option pipefail would change what the file's conditions find.
+end_substitution() {
+  local command="${ZOO_ENV_COMMANDS[${#ZOO_ENV_COMMANDS[@]} - 1]}"
+  if [[ "$1" == *[1-9]*" "* || ("$1" != 0 && "$command" == *FLAGS=*) ]]; then
+    add_mark "$ZOO_ENV_SUSPECT"
+  fi
 }
 
 # The trap for a command that ends with the status $1 outside of a condition.
 mark_failure() {
-  # The file's own status only repeats that of its last command.
-  [[ "$BASH_COMMAND" != *'"$ZOO_ENV_FILE"'* ]] || return 0
-  # From these commands, status 1 is the answer "no", or the status of a command that has a mark.
-  local answers='^(\[|\(\(|(\.|source|eval|test|grep) |[A-Za-z0-9_]+=)'
-  [[ "$1" = 1 && "$BASH_COMMAND" =~ $answers ]] || add_mark "$ZOO_ENV_FAILED"
+  case "$1:$BASH_COMMAND" in
+    # The file's own status only repeats that of its last command.
+    *'"$ZOO_ENV_FILE"'*) ;;
+    1:false) add_mark "$ZOO_ENV_FAILED" ;;
+    1:* | *'2>'*/dev/null*) add_mark "$ZOO_ENV_SUSPECT" ;;
+    *) add_mark "$ZOO_ENV_FAILED" ;;
+  esac
 }
 
-# Whether the command $1 sets only what Java needs, so that its failure costs no protection.
-is_for_java() {
-  local setting='^(((export|readonly|declare -x) +)?JAVA(_HOME|_BIN|_CMD|_VERSION)?=|ulimit )'
+# Whether the command $1 is a test or sets only what Java needs, so that its failure costs no protection.
+is_harmless() {
+  local setting='^(((export|readonly|declare -x) +)?JAVA(_HOME|_BIN|_CMD|_VERSION)?=|ulimit |\[ )'
   [[ "$1" =~ $setting && "$1" != *FLAGS* ]]
 }
 
-# Whether the command $1 in line $2 has failed, given the marks and messages $3 that follow it.
+# Whether the command $1 in line $2 has failed, given its marks and messages $3.
 has_failed() {
-  local text="${3//[$ZOO_ENV_FAILED$ZOO_ENV_PIPE_FAILED]/}" message
+  local message has_message=false
   # The shell reports "FILE: line N: ..." in any language, also for a later line that it cannot run.
   local shell_error='^([^:]+): [^0-9]*([0-9]+)'
   while IFS= read -r message; do
-    [[ "$message" != *setlocale* && "$message" =~ $shell_error && -f "${BASH_REMATCH[1]}" ]] || continue
-    [ "${BASH_REMATCH[2]}" = "$2" ] && is_for_java "$1" || return 0
-  done <<< "$text"
-  # Without a message, a failure inside a pipeline is a search that found nothing.
-  [[ "$3" == *"$ZOO_ENV_FAILED"* || ("$3" == *"$ZOO_ENV_PIPE_FAILED"* && -n "$text") ]] && ! is_for_java "$1"
+    # The option xtrace writes lines that begin with a plus.
+    [[ -n "$message" && "$message" != +* && "$message" != *setlocale* ]] || continue
+    has_message=true
+    [[ "$message" =~ $shell_error && (-f "${BASH_REMATCH[1]}" || "$message" == /dev/fd/*) ]] || continue
+    [ "${BASH_REMATCH[2]}" = "$2" ] && is_harmless "$1" || return 0
+  done <<< "${3//[$ZOO_ENV_FAILED$ZOO_ENV_SUSPECT]/}"
+  is_harmless "$1" && return 1
+  [[ "$3" == *"$ZOO_ENV_FAILED"* ]] || { [[ "$3" == *"$ZOO_ENV_SUSPECT"* ]] && "$has_message"; }
 }
 
 # Shows the beginning of what the file has printed, and refuses the start if a command has failed.
 check_env_output() {
-  local output after at=0
-  output="$(< "$ZOO_ENV_OUTPUT")"
+  local at messages
+  collect_result
   rm -f -- "$ZOO_ENV_OUTPUT"
-  after="$(tr -d "$ZOO_ENV_NEXT$ZOO_ENV_FAILED$ZOO_ENV_PIPE_FAILED" <<< "$output")"
-  [ -z "$after" ] || printf '%.2000s\n' "$after" >&2
-  while IFS= read -r -d "$ZOO_ENV_NEXT" after; do
-    if has_failed "${ZOO_ENV_COMMANDS[at]}" "${ZOO_ENV_LINES[at]}" "$after"; then
-      refuse_env_file "it fails. Correct it, or append \"2> /dev/null || true\" to a harmless command."
+  messages="$(printf %s "${ZOO_ENV_RESULTS[@]}" | tr -d "$ZOO_ENV_FAILED$ZOO_ENV_SUSPECT")"
+  [ -z "$messages" ] || printf '%.2000s\n' "$messages" >&2
+  for at in "${!ZOO_ENV_RESULTS[@]}"; do
+    if has_failed "${ZOO_ENV_COMMANDS[at]}" "${ZOO_ENV_LINES[at]}" "${ZOO_ENV_RESULTS[at]}"; then
+      refuse_env_file "it fails at or after line ${ZOO_ENV_LINES[at]} of it, or of a file that it sources." \
+        "Correct it, or write a harmless command as \"{ COMMAND; } 2> /dev/null || true\"."
     fi
-    at=$((at + 1))
-  done <<< "${output#*"$ZOO_ENV_NEXT"}$ZOO_ENV_NEXT"
+  done
 }
 
 # Whether the shell can source a file as it is.
 is_plain_text() {
   ! LC_ALL=C grep -q -a -e $'\r' -e $'^\xef\xbb\xbf' -e $'^\xff\xfe' -e $'^\xfe\xff' "$1"
-}
-
-# A function, so that a "return" in the file ends only the file.
-source_as_plain_text() {
-  eval "$(plain_text "$ZOO_ENV_FILE")"
 }
 
 # An environment file may change the arguments.
@@ -166,24 +182,24 @@ for ZOO_ENV_FILE in zookeeper-env.sh java.env; do
     refuse_env_file "it cannot be read. Make it a file that this user can read, or remove it."
   fi
   if ! "$ZOO_ENV_IS_START"; then
-    if is_plain_text "$ZOO_ENV_FILE"; then . "$ZOO_ENV_FILE"; else source_as_plain_text; fi
+    if is_plain_text "$ZOO_ENV_FILE"; then . "$ZOO_ENV_FILE"; else . <(plain_text "$ZOO_ENV_FILE"); fi
     continue
   fi
   # The shell goes on after most errors, and only its output shows them.
   ZOO_ENV_OUTPUT="$(mktemp /dev/shm/zkEnv.XXXXXX 2> /dev/null || mktemp)" ||
     refuse_env_file "its errors cannot be recorded. Set TMPDIR to a writable directory."
   ZOO_ENV_TRAPS="$(trap -p DEBUG ERR EXIT)"
-  ZOO_ENV_DEPTH="$BASH_SUBSHELL" ZOO_ENV_COMMANDS=() ZOO_ENV_LINES=()
+  ZOO_ENV_DEPTH="$BASH_SUBSHELL" ZOO_ENV_COMMANDS=("") ZOO_ENV_LINES=(1) ZOO_ENV_RESULTS=()
   # With -E and -T, traps also apply in functions, command substitutions and sourced files.
   set -ET
   # The file may end the script.
   trap 'trap - DEBUG ERR; check_env_output' EXIT
-  trap mark_command DEBUG
+  trap begin_command DEBUG
   trap 'mark_failure $?' ERR
   if is_plain_text "$ZOO_ENV_FILE"; then
     . "$ZOO_ENV_FILE"
   else
-    source_as_plain_text
+    . <(plain_text "$ZOO_ENV_FILE")
   fi 2>> "$ZOO_ENV_OUTPUT"
   trap - DEBUG ERR EXIT
   set +ET
