@@ -117,7 +117,7 @@ impl Directory {
     /// deleted.
     ///
     /// All new files are written before the first one is put in place, so a full disk leaves the old
-    /// ones. An entry whose name cannot be used does not hold up the others.
+    /// ones. An entry whose name is unusable or taken does not hold up the others.
     pub fn update(&mut self, entries: Entries, output: Output) -> Changes {
         let mut pending = std::mem::take(&mut self.pending);
         pending.extend(entries);
@@ -183,7 +183,9 @@ impl Directory {
                     failed.insert(relative.clone());
                     if !matches!(
                         error.kind(),
-                        ErrorKind::InvalidFilename | ErrorKind::NotADirectory
+                        ErrorKind::InvalidFilename
+                            | ErrorKind::NotADirectory
+                            | ErrorKind::AlreadyExists
                     ) {
                         return None;
                     }
@@ -255,7 +257,7 @@ impl Directory {
         if !self.replaces_foreign_files && self.is_foreign(relative, &path, data) {
             let reason =
                 "no pull has written its content; move it away, or pass --yes to replace it";
-            return Err(io::Error::other(reason));
+            return Err(io::Error::new(ErrorKind::AlreadyExists, reason));
         }
         let known = Known::Written { written: digest(data) };
         Ok(Prepared::Staged(Staged { file: stage(&path, data, *is_private)?, known }))

@@ -141,7 +141,7 @@ impl Args {
         path != self.path && files.get(path).is_some_and(Option::is_none)
     }
 
-    /// Below a znode that not everybody may read, new ones are protected in the same way.
+    /// Below a znode in which not everybody may read and create, new ones are protected in the same way.
     async fn acls_of_new_nodes<'a>(
         &self,
         client: &Client,
@@ -293,10 +293,20 @@ impl Args {
     }
 }
 
-/// The ACL of a new child of a znode with `acl`; `None` if the child is open.
+/// The ACL of a new child of a znode with `acl`; `None` if the child is open. The pushing identity
+/// takes the place of hidden digests.
 fn inherited(acl: AclList) -> Option<AclList> {
-    let is_usable = !acl.entries().iter().any(is_masked);
-    (!is_world_readable(&acl)).then(|| if is_usable { acl } else { creator_only() })
+    let public = acl.entries().iter().filter(|entry| entry.id.scheme() == "world");
+    let public_perms = public.fold(0, |all, entry| all | entry.perms);
+    // Where everybody may read and create, a push needs no identity that an ACL could name.
+    if is_world_readable(&acl) && public_perms & perms::CREATE != 0 {
+        return None;
+    }
+    if !acl.entries().iter().any(is_masked) {
+        return Some(acl);
+    }
+    let visible = acl.entries().iter().filter(|entry| !is_masked(entry));
+    Some(Vec::from_iter(visible.chain(creator_only().entries()).cloned()).into())
 }
 
 /// What the new znode `path` inherits from its nearest ancestor that exists.

@@ -97,6 +97,10 @@ fn a_pull_asks_before_it_replaces_an_edit() {
     let fixture = Fixture::new();
     fixture.sh(r#"zk create -p /c/a 1; "$OX" config pull /c dir; echo mine > dir/a"#);
     fixture.fails("config pull /c dir", 1, "replaces 1 file");
+    fixture.run("create /c/b 2");
+    let watch = fixture.spawn("out", "config pull /c dir --watch");
+    fixture.await_file("dir/b", "2");
+    drop(watch);
     assert_eq!(fixture.read("dir/a"), "mine\n");
     fixture.run("config pull /c dir --yes");
     assert_eq!(fixture.read("dir/a"), "1");
@@ -112,6 +116,10 @@ fn a_new_subtree_is_protected_like_the_znode_above_it() {
         fixture.fails(&format!("get {root}/db"), 1, "ACL");
         assert_eq!(fixture.run(&format!("get {root}/db {OWNER}")), "secret\n");
     }
+    fixture.run(&format!("create /shown x --acl world:anyone:r,auth::cdrwa {OWNER}"));
+    fixture.run(&format!("config push src /shown {OWNER}"));
+    assert_eq!(fixture.run("get /shown/db"), "secret\n");
+    fixture.fails("set /shown/db other", 1, "ACL");
 }
 
 #[test]
