@@ -6,6 +6,7 @@ const LAYERS: &[&str] = &[
     "failure",
     "system",
     "tree_lock",
+    "epoch_clock",
     "settings",
     "status",
     "observe",

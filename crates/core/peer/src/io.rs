@@ -220,6 +220,8 @@ pub enum Output {
     },
     /// Connect to those voters that there is no election connection to.
     Reconnect,
+    /// See [`zab::member::Output::Confirm`].
+    Confirm(ServerId),
     /// This server was elected: listen for learners.
     Lead,
     /// Connect to the leader.

@@ -6,10 +6,6 @@
 /// Heartbeats sent within one timeout.
 pub(crate) const BEATS_PER_TIMEOUT: i64 = 10;
 
-/// This many heartbeats in one write are larger than a jumbo frame, so they do not pass a link with a
-/// wrong MTU. Unlike one large packet, every leader that knows heartbeats accepts them.
-pub const LINK_TEST_BEATS: usize = 500;
-
 /// When this server sends its next heartbeat.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct HeartbeatTimer {

@@ -1,20 +1,20 @@
 //! Whether a member can trust its history, and what changes that.
 //!
 //! ```text
-//!  New ──first promise──────────────────────────────► Intact ─digest outvoted, other ensemble──┐
-//!   └──meets history──► Joining ──┐                     ▲                                      ▼
-//!                 Uninitialized ──┴──has a leader's history (currentEpoch is written)─────  Damaged
+//!  New ──first promise─────────────────────────────► Intact ──digest outvoted, recovery──┐
+//!   └──meets history──► Unsure ───┐                    ▲                                 ▼
+//!                 Uninitialized ──┴──has a leader's history (currentEpoch is written)── Damaged, Replaced
 //! ```
 //!
-//! Only an intact server, or a new one among new ones, counts in an election.
+//! The vote of a server that is neither intact nor new counts only when every voter is present.
 
 use proto::{ServerId, Zxid};
 use thiserror::Error;
 
-use crate::Epoch;
 use crate::disk::Durable;
 use crate::election::HistoryEnd;
 use crate::history::Position;
+use crate::{Epoch, Recovery};
 
 /// What a member knows about the completeness of its own files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -22,22 +22,64 @@ pub enum Integrity {
     /// The server has every promise that it gave and every transaction that it acknowledged.
     #[default]
     Intact,
-    /// The server's files do not show what it has promised: it is new, wiped, copied, restored from
-    /// a backup, or was standalone.
+    /// The server has promised nothing since its files were made: it is empty, restored from a
+    /// backup, or was standalone.
     New,
-    /// The server was [new](Integrity::New) and met an ensemble, of which it may have been a
-    /// member.
-    Joining,
+    /// The server may have forgotten an acknowledgement: it is empty where another has history, or
+    /// its log ends before what it has recorded.
+    Unsure,
     /// The server is empty and `db.autocreate` is off: only an established leader may fill it.
     Uninitialized,
-    /// The server's history is unreadable, incomplete or wrong.
+    /// The server's files or its tree fail their check.
     Damaged {
-        /// How far the history reached, if that is known exactly.
+        /// How far the history can be read, if that is known.
         had: Option<HistoryEnd>,
+    },
+    /// An operator has chosen another server's history.
+    Replaced {
+        /// The epoch of that [`Recovery`]. Only a history from that epoch on may replace this one.
+        recovery: Epoch,
     },
 }
 
 impl Integrity {
+    /// The state of a server without usable history, from the form that files and votes have for it.
+    pub fn of_lost(lost: Option<HistoryEnd>) -> Self {
+        let without_records = lost.filter(|lost| lost.zxid == Zxid::ZERO);
+        let epoch = without_records.and_then(|lost| lost.peer_epoch.try_into().ok()).map(Epoch);
+        match epoch {
+            Some(recovery) if Recovery::may_separate(0, recovery) => {
+                Integrity::Replaced { recovery }
+            }
+            _ => Integrity::Damaged { had: lost },
+        }
+    }
+
+    /// The reverse of [`Integrity::of_lost`].
+    pub fn lost(self) -> Option<HistoryEnd> {
+        match self {
+            Integrity::Damaged { had } => had,
+            Integrity::Replaced { recovery } => {
+                Some(HistoryEnd { peer_epoch: recovery.0.into(), zxid: Zxid::ZERO })
+            }
+            _ => None,
+        }
+    }
+
+    /// The epoch of the recovery whose history the server waits for.
+    pub fn awaited(self) -> Option<Epoch> {
+        match self {
+            Integrity::Replaced { recovery } => Some(recovery),
+            _ => None,
+        }
+    }
+
+    /// Whether a server with this ensemble id was restored, and has had no leader since. Only a restore
+    /// gives an id to a server that has promised nothing.
+    pub(crate) fn is_restored(self, ensemble: Option<EnsembleId>) -> bool {
+        self == Integrity::New && EnsembleId::confirmed(ensemble).is_some()
+    }
+
     /// Whether the server's vote counts without further conditions.
     pub fn may_vote(self) -> bool {
         matches!(self, Integrity::Intact | Integrity::New)
@@ -45,7 +87,7 @@ impl Integrity {
 
     /// Whether the history on the server's disk may be continued instead of replaced.
     pub fn has_usable_history(self) -> bool {
-        matches!(self, Integrity::Intact | Integrity::New | Integrity::Joining)
+        matches!(self, Integrity::Intact | Integrity::New | Integrity::Unsure)
     }
 }
 
@@ -62,6 +104,13 @@ pub struct EnsembleId {
 }
 
 impl EnsembleId {
+    /// The value of an id for any random number: never 0, and never that of a [`Recovery`].
+    pub fn value_from(random: u64) -> u64 {
+        let id = EnsembleId { value: random.max(1), is_confirmed: true };
+        // The upper half has a part of the recovery's mark.
+        if Recovery::of(Some(id)).is_some() { id.value ^ (1 << 32) } else { id.value }
+    }
+
     /// The value of a confirmed id. An unconfirmed id may still be replaced, so it gives `None`.
     pub fn confirmed(id: Option<Self>) -> Option<u64> {
         id.filter(|id| id.is_confirmed).map(|id| id.value)
@@ -76,22 +125,12 @@ impl EnsembleId {
 /// Why a running member stops trusting its history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum Cause {
-    /// A new server met one with history.
-    #[error("its data is empty, copied or restored, and server {0} has history")]
+    /// An empty server met one with history.
+    #[error("it is empty, and server {0} has history")]
     MetHistory(ServerId),
-    /// An ensemble that has never had a node met a voter with data from elsewhere.
-    #[error("the ensemble has no node yet, and server {0} brings data")]
-    Superseded(ServerId),
-    /// A quorum has another ensemble id.
-    #[error(
-        "its data is of ensemble {own:016x}, but a quorum of servers is ensemble {others:016x}"
-    )]
-    OtherEnsemble {
-        /// This server's ensemble id.
-        own: u64,
-        /// The quorum's ensemble id.
-        others: u64,
-    },
+    /// A server that has only ever had sessions, in an ensemble of its own, met one with data.
+    #[error("it has never had a node, and server {0} has data of another ensemble")]
+    NeverUsed(ServerId),
     /// This server has an id that the [`crate::Recovery`] with this epoch has replaced.
     #[error(
         "its data is from before `oxkeeper member recover`, as server {0} reports (if this server \
@@ -136,6 +175,11 @@ pub struct Recovered {
 }
 
 impl Recovered {
+    /// Whether the data was restored, and has had no leader since.
+    pub fn is_restored(&self) -> bool {
+        self.integrity.is_restored(self.ensemble)
+    }
+
     /// Applies a completed disk command. Disk and protocol share this code, so that they cannot
     /// disagree.
     pub fn note(&mut self, durable: Durable) {
@@ -163,31 +207,19 @@ impl Recovered {
 
     fn begin_repair(&mut self, RepairReason { cause, had }: RepairReason) {
         self.integrity = match cause {
-            Cause::MetHistory(_) => Integrity::Joining,
-            Cause::Superseded(_) => {
-                self.position.current = Epoch::ZERO;
-                self.ensemble = None;
-                if had.zxid == Zxid::ZERO {
-                    Integrity::Joining
-                } else {
-                    // The zxids of its sessions must not compete with the data.
-                    Integrity::Damaged { had: Some(HistoryEnd::default()) }
-                }
-            }
-            // For this ensemble the disk is as good as empty.
-            Cause::OtherEnsemble { .. } => {
-                self.position.accepted = Epoch::ZERO;
+            Cause::MetHistory(_) => Integrity::Unsure,
+            // Its sessions must not compete with the data. The epoch that it has accepted stays, so no
+            // earlier leader can commit with its help.
+            Cause::NeverUsed(_) => {
                 self.position.current = Epoch::ZERO;
                 self.ensemble = None;
                 self.copy_of = None;
                 Integrity::Damaged { had: Some(HistoryEnd::default()) }
             }
             // It keeps the old id, so that these files never pass for the recovered ensemble's.
-            // Only a history from that epoch on may replace them: see `Recovery::awaited`.
-            Cause::Recovered(_, epoch) => {
+            Cause::Recovered(_, recovery) => {
                 self.copy_of = None;
-                let had = HistoryEnd { peer_epoch: epoch.0.into(), zxid: Zxid::ZERO };
-                Integrity::Damaged { had: Some(had) }
+                Integrity::Replaced { recovery }
             }
             Cause::Diverged(_) | Cause::FailedCheck => Integrity::Damaged { had: Some(had) },
             // No other server may have those writes, so these files are more than a copy.

@@ -38,7 +38,6 @@ pub mod wire;
 mod zab_state;
 
 pub use epoch::Epoch;
-pub use heartbeat::LINK_TEST_BEATS;
 pub use limits::Limits;
 pub use misbehaved::PeerMisbehaved;
 pub use proposals::Proposals;

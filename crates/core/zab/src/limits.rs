@@ -31,9 +31,6 @@ pub struct Limits {
     pub backlog_max_bytes: usize,
     /// Synchronize by snapshot even if the log would do (`zookeeper.forceSnapshotSync`).
     pub force_snapshot: bool,
-    /// Whether a forced snapshot replaces a voter's own tree only after a quorum has checked the
-    /// leader's. Without digests no voter can check it.
-    pub spare_witnesses: bool,
     /// Whether clients stay connected through an election (`oxkeeper.keepClients`). As a leader the
     /// server then logs each reconnect of a session.
     pub keeps_clients: bool,
@@ -82,7 +79,6 @@ impl Default for Limits {
             diff_syncs_max: 100,
             backlog_max_bytes: 8 << 20,
             force_snapshot: false,
-            spare_witnesses: true,
             keeps_clients: false,
         }
     }

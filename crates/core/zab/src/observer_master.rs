@@ -136,9 +136,7 @@ impl ObserverMaster {
 
     /// Disconnects the observers that would not enforce users and roles.
     pub(crate) fn close_without_access_control(&mut self) {
-        let enforces = |observer: &Observer| {
-            observer.extension.is_some_and(|extension| extension.has_access_control)
-        };
+        let enforces = |observer: &Observer| observer.extension.is_some();
         for observer in
             self.observers_where(|observer| observer.server.is_some() && !enforces(observer))
         {
@@ -312,10 +310,7 @@ impl ObserverMaster {
             ensemble: None,
             supports_transfer: false,
             // This server can make a barrier under any leader.
-            supports_read_barrier: true,
             upstream: self.upstream,
-            has_access_control: true,
-            supports_early_commit: false,
             history: theirs.history.map(|end| history.join_point(end.zxid)),
         });
         self.send_packet(observer, FromLeader::LeaderInfo { epoch, protocol_version, extension });

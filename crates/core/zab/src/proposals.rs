@@ -2,6 +2,8 @@
 
 use proto::{ServerId, Zxid};
 
+use crate::Epoch;
+
 /// The leader's side of broadcast: assigns zxids and tracks the commit point.
 ///
 /// ```text
@@ -30,6 +32,12 @@ impl Proposals {
             proposed: last,
             committed: last,
         }
+    }
+
+    /// Makes the next zxid the first of a later epoch.
+    pub fn begin_epoch(&mut self, epoch: Epoch) {
+        assert!(epoch.start() > self.proposed, "an epoch begins above every zxid");
+        self.proposed = epoch.start();
     }
 
     /// Assigns the next zxid.

@@ -5,13 +5,13 @@
 //! ```
 //!
 //! The origin is taken from the id before the first recovery. So two ids show which one replaces
-//! the other, and earlier releases see two different ensembles.
+//! the other.
 
 use membership::Membership;
 use proto::{ServerId, Zxid};
 
 use crate::Epoch;
-use crate::integrity::{EnsembleId, Integrity};
+use crate::integrity::EnsembleId;
 
 /// The fewest epochs that a recovery skips: more than the lost servers can have begun unseen.
 const MARGIN_EPOCHS: u32 = 1 << 16;
@@ -78,13 +78,6 @@ impl Recovery {
             && list.members.contains_key(&server)
     }
 
-    /// The epoch of the recovery that has set a server aside, until it has the new history.
-    pub fn awaited(integrity: Integrity) -> Option<Epoch> {
-        let Integrity::Damaged { had: Some(had) } = integrity else { return None };
-        let epoch = Epoch(had.peer_epoch.try_into().ok()?);
-        (had.zxid == Zxid::ZERO && Self::may_separate(0, epoch)).then_some(epoch)
-    }
-
     /// Whether two epochs are far enough apart for a recovery between them.
     pub(crate) fn may_separate(earlier: i64, later: Epoch) -> bool {
         earlier < i64::from(later.0) - i64::from(MARGIN_EPOCHS)
@@ -137,5 +130,6 @@ mod tests {
             assert!(!first.replaces(Some(later.ensemble()), later.epoch()));
         }
         assert_eq!(Recovery::after(own, Epoch::MAX, 0), None);
+        assert_eq!(Recovery::of(id(EnsembleId::value_from(first.ensemble().value))), None);
     }
 }

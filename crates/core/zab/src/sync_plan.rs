@@ -16,8 +16,6 @@ pub enum SnapshotUse {
     Always,
     /// If a snapshot is cheaper than the log, as in Java.
     IfCheaper,
-    /// Only if a snapshot is much cheaper, because no quorum has checked this server's tree.
-    IfMuchCheaper,
     /// Only if the log cannot be read.
     LastResort,
 }
@@ -70,21 +68,13 @@ impl SyncPlan {
         } else {
             return snap;
         };
-        let is_replay_preferred = match (snapshots, history.bytes_before_snapshot(common)) {
-            (SnapshotUse::IfMuchCheaper, Some(bytes)) => bytes <= EXTRA_REPLAY_MAX_BYTES,
-            (SnapshotUse::LastResort, Some(_)) => true,
-            _ => false,
-        };
+        let is_replay_preferred =
+            snapshots == SnapshotUse::LastResort && history.bytes_before_snapshot(common).is_some();
         if common >= end || is_replay_preferred || history.is_worth_replaying(common, end) {
             plan
         } else {
             snap
         }
-    }
-
-    /// Whether the learner gets a tree that has had a transaction, and so may be wrong.
-    pub(crate) fn copies_tree(self) -> bool {
-        matches!(self, SyncPlan::Snap { zxid } if zxid > Zxid::ZERO)
     }
 
     /// What a learner is sent under this plan, up to `end`.
@@ -175,9 +165,8 @@ mod tests {
         let forced =
             SyncPlan::choose(Zxid::new(3, 4), Zxid::new(3, 4), &Leader, SnapshotUse::Always);
         assert_eq!(forced, snap);
-        for snapshots in [SnapshotUse::IfMuchCheaper, SnapshotUse::LastResort] {
-            let plan = SyncPlan::choose(Zxid::new(1, 3), Zxid::new(3, 4), &Leader, snapshots);
-            assert_eq!(plan, diff(1, 3));
-        }
+        let plan =
+            SyncPlan::choose(Zxid::new(1, 3), Zxid::new(3, 4), &Leader, SnapshotUse::LastResort);
+        assert_eq!(plan, diff(1, 3));
     }
 }

@@ -7,7 +7,7 @@ use storage::{Error, Incoming, Keep, RecoveryError, Result, copy_aside, set_asid
 use thiserror::Error;
 use tracing::{error, info, warn};
 use zab::disk::{Durable, SnapshotOrigin};
-use zab::integrity::{Integrity, RepairReason};
+use zab::integrity::{Cause, Integrity, RepairReason};
 
 use crate::state::StateStore;
 use crate::{Files, Loaded, Scope};
@@ -104,6 +104,14 @@ impl Disk {
     /// What is wrong with the data, until it is repaired.
     pub fn damage(&self) -> Option<&str> {
         self.damage.as_deref()
+    }
+
+    /// Records that a restored standalone server goes on in `epoch`.
+    ///
+    /// # Errors
+    /// When the state file cannot be written.
+    pub fn begin_epoch(&mut self, epoch: zab::Epoch) -> Result<()> {
+        self.state.begin_epoch(epoch)
     }
 
     /// Adds a transaction to the next batch.
@@ -256,7 +264,8 @@ impl Disk {
     }
 
     fn repair_begun(&mut self, RepairReason { cause, .. }: RepairReason) {
-        if !self.state.is_damaged() {
+        if let Cause::MetHistory(_) | Cause::NeverUsed(_) = cause {
+            self.damage = self.state.is_damaged().then(|| cause.to_string());
             return info!(
                 "This server abstains from elections until it has the ensemble's data: {cause}"
             );

@@ -12,7 +12,6 @@ mod accept_loss;
 mod disk;
 mod files;
 mod load;
-mod older_logs;
 mod open;
 mod rebuild;
 mod recovery;

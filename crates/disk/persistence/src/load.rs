@@ -33,13 +33,18 @@ impl Files {
     /// # Errors
     /// When the files do not give a whole history.
     pub fn load(&self, scope: Scope) -> Result<Loaded, RecoveryError> {
+        self.load_or_end(scope).map_err(|(error, _)| error)
+    }
+
+    /// As [`Files::load`]. An error comes with the last zxid that could be read.
+    pub(crate) fn load_or_end(&self, scope: Scope) -> Result<Loaded, (RecoveryError, Zxid)> {
         let timeline = Timeline::new(Zxid::ZERO, 0, self.replay_limits);
         let mut rebuild = Rebuild::new(self.tree, scope, timeline);
         let mut recovered = Err(RecoveryError::Stopped);
         (self.feed)(&mut rebuild, &mut |sink| {
             recovered = recover(&self.vfs, &self.dirs, &self.recovery, sink);
         });
-        let recovered = recovered?;
+        let recovered = recovered.map_err(|error| (error, rebuild.timeline.last()))?;
         for note in &recovered.notes {
             match note {
                 Note::IgnoredCopy { .. }

@@ -1,8 +1,8 @@
 //! Opens the data directories at startup and determines their integrity.
 //!
 //! Damage ends a standalone server. A member starts without a vote instead, and leaves the files
-//! as they are until a leader's history replaces them: a volume that was only not mounted may
-//! still come back.
+//! as they are until a leader's history replaces them. If only the end of its log is missing, it is
+//! unsure, and the rest of its history competes.
 
 use proto::Zxid;
 use storage::{Condition, EpochError, Epochs, RecoveryError, State};
@@ -39,6 +39,9 @@ pub struct Opened {
     pub disk: Disk,
     /// Epochs and integrity; of no use to a standalone server.
     pub recovered: Recovered,
+    /// The highest epoch of restored data that has not been continued yet. Another restore of the same
+    /// backup has the same one, so it must not be used.
+    pub restored_epoch: Option<Epoch>,
 }
 
 /// Why a server does not start on its files.
@@ -87,15 +90,18 @@ impl Files {
         let loaded = self.load(Scope::Everything)?;
         let mut store = StateStore::open(self)?;
         let last = loaded.restored.last_zxid;
-        store.forget_if_copied(last)?;
+        store.reconcile(last)?;
         if store.valid().is_none() {
             store.written = None;
         }
         store.add_epoch_ends(self, &loaded);
         store.is_unsynchronized = true;
         store.checkpoint(last, last, false);
+        let State { condition, is_confirmed, epochs, .. } = store.state();
+        let is_restored = condition == Condition::New && is_confirmed && last.counter() == 0;
+        let restored_epoch = epochs.filter(|_| is_restored).map(|epochs| epoch(epochs.accepted));
         let disk = Disk::new(self.clone(), store, last, None);
-        Ok(Opened { loaded, disk, recovered: Recovered::default() })
+        Ok(Opened { loaded, disk, recovered: Recovered::default(), restored_epoch })
     }
 
     /// Reads the files of a member of an ensemble.
@@ -104,20 +110,23 @@ impl Files {
     /// When they are inaccessible, or damaged and there is no other voter.
     pub fn open_member(&self, options: MemberOptions) -> Result<Opened, OpenError> {
         let is_marked_new = storage::is_marked_new(&*self.vfs, &self.dirs);
-        let loaded = self.load(Scope::Everything);
+        let mut files = self.clone();
+        files.recovery.may_end_early = !options.is_only_voter;
+        let loaded = files.load_or_end(Scope::Everything);
         let mut store = StateStore::open(self)?;
-        let (mut loaded, found) = match loaded {
+        let (loaded, readable, found) = match loaded {
             Ok(loaded) => {
-                store.forget_if_copied(loaded.restored.last_zxid)?;
+                let last = loaded.restored.last_zxid;
+                store.reconcile(last)?;
                 let found = self.inspect(&store, &loaded, is_marked_new, options);
-                (loaded, found)
+                (loaded, last, found)
             }
-            Err(error) => (self.load_nothing(), Err(error.into())),
+            Err((error, readable)) => (self.load_nothing(), readable, Err(error.into())),
         };
         let (recovered, damage) = match found {
             Ok(recovered) => (recovered, None),
             Err(error) if !error.is_damage() || options.is_only_voter => return Err(error),
-            Err(error) => (self.damaged(&store), Some(damage_text(&error))),
+            Err(error) => (self.damaged(&store, readable), Some(damage_text(&error))),
         };
         if !options.is_only_voter && has_only_idled(&loaded.tree, recovered.position) {
             self.start_over(&mut store)?;
@@ -138,9 +147,6 @@ impl Files {
             None => {
                 store.add_epoch_ends(self, &loaded);
                 record_start(&mut store, recovered)?;
-                if let Some(timeline) = &mut loaded.restored.timeline {
-                    self.add_older_logs(timeline);
-                }
             }
         }
         store.member = Some(recovered);
@@ -149,7 +155,8 @@ impl Files {
             (store.is_unsynchronized && damage.is_none()).then_some(OutsideData { snapshot, last });
         let mut disk = Disk::new(self.clone(), store, last, damage);
         disk.outside_data = outside_data;
-        Ok(Opened { loaded, disk, recovered })
+        let restored_epoch = recovered.is_restored().then_some(recovered.position.accepted);
+        Ok(Opened { loaded, disk, recovered, restored_epoch })
     }
 
     /// The zxids of mere sessions must not win an election against a server that has nodes.
@@ -178,13 +185,16 @@ impl Files {
             || (store.incomplete.is_set() && !has_java_run);
         let is_missing = loaded.recovered.last_zxid < Zxid::ZERO;
         if is_missing && !self.recovery.db_autocreate {
-            return Ok(Recovered { integrity: Integrity::Uninitialized, ..self.damaged(store) });
+            return Ok(Recovered {
+                integrity: Integrity::Uninitialized,
+                ..self.damaged(store, last)
+            });
         }
         if is_unrepaired && !is_declared_new {
             return Err(OpenError::Unrepaired);
         }
         let copy = store.written.and_then(|state| state.epochs);
-        let epochs = store.epochs.load(last, copy).map_err(|error| match error {
+        let epochs = store.epochs(last).map_err(|error| match error {
             EpochError::Storage(error) => error.into(),
             error => OpenError::Epochs(error),
         })?;
@@ -193,14 +203,20 @@ impl Files {
             _ if is_declared_new => Integrity::Intact,
             // An empty directory beside histories that were set aside.
             _ if is_missing => return Err(OpenError::Unrepaired),
+            Some(State { condition: Condition::New, is_confirmed: true, .. })
+                if Some(epochs) == copy =>
+            {
+                Integrity::New
+            }
             _ if options.empty_votes => Integrity::Intact,
-            Some(State { condition: Condition::Joining, .. }) => Integrity::Joining,
+            Some(State { condition: Condition::Unsure, .. }) => Integrity::Unsure,
             Some(State { condition: Condition::New, .. }) if Some(epochs) == copy => Integrity::New,
             None if !has_promised => Integrity::New,
             _ => Integrity::Intact,
         };
-        let is_joining = integrity == Integrity::New && options.needs_all_voters;
-        let integrity = if is_joining { Integrity::Joining } else { integrity };
+        let has_id = store.written.and_then(ensemble).is_some();
+        let waits_for_all = integrity == Integrity::New && options.needs_all_voters && !has_id;
+        let integrity = if waits_for_all { Integrity::Unsure } else { integrity };
         let committed = state.map_or(Zxid::ZERO, |state| state.committed);
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };
@@ -208,17 +224,20 @@ impl Files {
         Ok(Recovered { position, integrity, ensemble, copy_of })
     }
 
-    /// What is still known of a history that cannot be used.
-    pub(crate) fn damaged(&self, store: &StateStore) -> Recovered {
+    /// What is still known of a history that cannot be used, and can be read up to `readable`.
+    pub(crate) fn damaged(&self, store: &StateStore, readable: Zxid) -> Recovered {
         let copy = store.written.and_then(|state| state.epochs);
-        let had =
-            store.valid().filter(|_| !store.is_copy()).and_then(|state| match state.condition {
-                Condition::Damaged => state.lost,
-                _ => copy
-                    .filter(|_| self.ends_as_recorded(&state))
-                    .map(|copy| (copy.current, state.durable)),
-            });
-        let had = had.map(|(peer_epoch, zxid)| HistoryEnd { peer_epoch, zxid });
+        let marked = store.valid().filter(|state| state.condition == Condition::Damaged);
+        let awaited = marked.and_then(|state| {
+            let (peer_epoch, zxid) = state.lost?;
+            Integrity::of_lost(Some(HistoryEnd { peer_epoch, zxid })).awaited()
+        });
+        // The mark may say that the files are worth less than they seem.
+        let zxid = marked.and_then(|it| it.lost).map_or(readable, |(_, lost)| lost.min(readable));
+        let integrity = match awaited {
+            Some(recovery) => Integrity::Replaced { recovery },
+            None => Integrity::Damaged { had: Some(HistoryEnd::of_record(zxid)) },
+        };
         let position = Position {
             accepted: epoch(store.epoch_files.promise(copy)),
             current: epoch(copy.map_or(0, |copy| copy.current)),
@@ -226,20 +245,11 @@ impl Files {
         };
         Recovered {
             position,
-            integrity: Integrity::Damaged { had },
+            integrity,
             ensemble: store.written.and_then(ensemble),
             // Only a copy that was outvoted is known to have nothing that is worth keeping.
-            copy_of: store
-                .valid()
-                .filter(|it| it.condition == Condition::Damaged)
-                .and_then(|it| it.copy_of),
+            copy_of: marked.and_then(|state| state.copy_of),
         }
-    }
-
-    /// Whether the history is unchanged since a clean shutdown; any later writer starts a new log.
-    fn ends_as_recorded(&self, state: &State) -> bool {
-        let logs = storage::logs(&*self.vfs, &self.dirs.log_dir());
-        state.is_closed && logs.is_ok_and(|logs| logs.iter().all(|log| log.zxid <= state.durable))
     }
 }
 

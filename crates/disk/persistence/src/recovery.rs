@@ -13,18 +13,28 @@ use crate::state::StateStore;
 use crate::{Files, Loaded, MemberOptions, OpenError, Scope};
 
 impl Files {
-    /// The status of a stopped member. An unreadable history ends at zxid 0.
+    /// The status of a stopped member. A damaged history ends where it can no longer be read.
     ///
     /// # Errors
     /// When the files are inaccessible.
     pub fn member_status(&self) -> Result<Status, OpenError> {
-        let loaded = self.load_unless_damaged()?;
+        let mut files = self.clone();
+        files.recovery.may_end_early = true;
+        let (loaded, readable) = match files.load_or_end(Scope::Everything) {
+            Ok(loaded) if loaded.recovered.last_zxid < Zxid::ZERO => (None, Zxid::ZERO),
+            Ok(loaded) => {
+                let last = loaded.restored.last_zxid;
+                (Some(loaded), last)
+            }
+            Err((error, readable)) if error.is_damage() => (None, readable),
+            Err((error, _)) => return Err(error.into()),
+        };
         let mut store = StateStore::open(self)?;
-        let mut member = self.damaged(&store);
+        let mut member = self.damaged(&store, readable);
+        member.position.last = readable;
         let mut status = Status::default();
         if let Some(loaded) = &loaded {
-            member.position.last = loaded.restored.last_zxid;
-            store.forget_if_copied(member.position.last)?;
+            store.reconcile(readable)?;
             match self.inspect(&store, loaded, false, MemberOptions::default()) {
                 Ok(found) => member = found,
                 Err(error) if error.is_damage() => {}
@@ -72,7 +82,7 @@ impl Files {
     /// When the files are inaccessible.
     pub fn join_recovery(&self, source: ServerId, recovery: Recovery) -> Result<(), OpenError> {
         let mut store = StateStore::open(self)?;
-        let mut member = self.damaged(&store);
+        let mut member = self.damaged(&store, Zxid::ZERO);
         // With an id of another origin, the member would keep waiting for this decision.
         member.ensemble = member.ensemble.filter(|id| recovery.is_origin_of(Some(*id)));
         let cause = Cause::Recovered(source, recovery.epoch());

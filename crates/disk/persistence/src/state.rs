@@ -2,8 +2,8 @@
 
 use proto::{ServerId, Zxid};
 use storage::{
-    Condition, DataDirs, EpochEnds, EpochFiles, EpochStore, Epochs, IncompleteMarker, Provenance,
-    Result, State, StateFile,
+    Condition, DataDirs, EpochEnds, EpochError, EpochFiles, EpochStore, Epochs, IncompleteMarker,
+    Provenance, Result, State, StateFile,
 };
 use tracing::warn;
 use zab::Epoch;
@@ -30,6 +30,8 @@ pub(crate) struct StateStore {
     pub(crate) epoch_ends: EpochEnds,
     /// See [`State::is_unsynchronized`]. It is stored with the next write.
     pub(crate) is_unsynchronized: bool,
+    /// Whether [`StateStore::reconcile`] has changed `written`, and the file has not followed yet.
+    is_outdated_on_disk: bool,
     /// Whether the last checkpoint failed.
     is_failing: bool,
 }
@@ -68,6 +70,7 @@ impl StateStore {
             // A standalone server of an earlier release stored neither the flag nor epochs.
             is_unsynchronized: written
                 .is_none_or(|state| state.is_unsynchronized || state.epochs.is_none()),
+            is_outdated_on_disk: false,
             is_failing: false,
         })
     }
@@ -81,47 +84,69 @@ impl StateStore {
         self.written.unwrap_or_default()
     }
 
-    /// In a copy, or beside files that contradict it and are not its own, the state file says only
-    /// that this server may have forgotten something. The history here ends at `last`.
-    pub(crate) fn forget_if_copied(&mut self, last: Zxid) -> Result<()> {
-        let old = self.state();
-        let is_copy = match self.provenance {
-            Provenance::Original => false,
-            Provenance::Copied => true,
-            Provenance::Uncertain => self.valid().is_some() && !self.fits(last),
-        };
-        if !is_copy {
+    /// Makes the state agree with a history that ends at `last`. A member whose files end before what it
+    /// has recorded becomes unsure, and ranks by the epoch of its last record.
+    pub(crate) fn reconcile(&mut self, last: Zxid) -> Result<()> {
+        if matches!(self.provenance, Provenance::Copied | Provenance::Replaced) {
+            // It may be another member's directory, and then is no witness for that member's tree.
+            let copy_of = (last > Zxid::ZERO).then_some(UNKNOWN_SOURCE);
+            self.written = self.written.map(|state| State { copy_of, ..state });
+            self.is_unsynchronized = true;
+        }
+        let Some(old) = self.valid() else { return Ok(()) };
+        let is_foreign = self.provenance.is_foreign_to(&old)
+            || (self.provenance == Provenance::Uncertain && !self.fits(last));
+        let as_in_java = self.epochs.load(last, None).ok().filter(|_| is_foreign);
+        let is_short = old.durable > last
+            || as_in_java.zip(old.epochs).is_some_and(|(files, old)| files.current < old.current);
+        // Only other files are a reason to forget that these were marked as damaged.
+        let is_replaced = is_foreign && self.provenance != Provenance::Copied;
+        let is_marked = old.condition == Condition::Damaged || self.incomplete.is_set();
+        if (!is_short && !is_foreign) || (is_marked && !is_replaced) {
             return Ok(());
         }
-        warn!(
-            "The data in {} was copied or restored. Its history ends at {last}; anything that was \
-             written later is not in it",
-            self.dirs.snap_dir().display()
-        );
-        let epochs = old.epochs.map(|old| {
-            let as_in_java = self.epochs.load(last, None);
-            let current = as_in_java.map_or(last.epoch().into(), |epochs| epochs.current);
-            Epochs { accepted: self.epoch_files.promise(Some(old)).max(current), current }
-        });
-        let State { ensemble, is_confirmed, repairs, .. } = old;
-        // It may be another member's directory.
-        let copy_of = Some(UNKNOWN_SOURCE).filter(|_| last > Zxid::ZERO);
-        let condition = Condition::New;
-        self.written = Some(State {
-            condition,
-            epochs,
-            ensemble,
-            is_confirmed,
-            copy_of,
-            repairs,
+        if is_short || is_replaced {
+            warn!(
+                "The data in {} was copied or restored, or its log has lost its end. Its history ends \
+                 at {last}; anything that was written later is not in it",
+                self.dirs.snap_dir().display()
+            );
+        }
+        let current = match as_in_java {
+            Some(files) if !is_short => files.current,
+            _ => last.epoch().into(),
+        };
+        let accepted = self.epoch_files.promise(old.epochs).max(current);
+        let has_epochs = old.epochs.is_some();
+        let mut state = State {
+            epochs: has_epochs.then_some(Epochs { accepted, current }),
+            ensemble: old.ensemble,
+            is_confirmed: old.is_confirmed,
+            copy_of: old.copy_of,
+            repairs: old.repairs,
+            condition: if has_epochs && (is_short || is_marked) {
+                Condition::Unsure
+            } else {
+                old.condition
+            },
             ..State::default()
-        });
+        };
+        // An operator who has removed the epochs too has put another ensemble's data here.
+        if is_replaced && !self.epoch_files.exist {
+            (state.ensemble, state.is_confirmed) = (0, false);
+        }
+        self.written = Some(state);
         (self.epoch_ends, self.is_unsynchronized) = (EpochEnds::default(), true);
+        self.is_outdated_on_disk = true;
         self.incomplete.clear()
     }
 
-    pub(crate) fn is_copy(&self) -> bool {
-        self.provenance == Provenance::Copied
+    /// The epochs of the history that ends at `last`.
+    pub(crate) fn epochs(&self, last: Zxid) -> std::result::Result<Epochs, EpochError> {
+        match self.written.and_then(|state| state.epochs) {
+            Some(reconciled) if self.is_outdated_on_disk => Ok(reconciled),
+            copy => self.epochs.load(last, copy),
+        }
     }
 
     /// Whether the files can be those that the state file describes.
@@ -145,7 +170,7 @@ impl StateStore {
     }
 
     fn is_written(&self, state: State) -> bool {
-        self.written == Some(state) && !self.file.has_new_binding()
+        self.written == Some(state) && !self.is_outdated_on_disk && !self.file.has_new_binding()
     }
 
     pub(crate) fn is_damaged(&self) -> bool {
@@ -177,7 +202,8 @@ impl StateStore {
             state.durable = state.durable.max(durable);
             state.epoch_ends = self.epoch_ends.upto(state.durable);
             // A write that failed on a full disk is repeated, and may have counted already.
-            let is_repair = matches!(member.integrity, Integrity::Damaged { .. });
+            let is_repair =
+                matches!(member.integrity, Integrity::Damaged { .. } | Integrity::Replaced { .. });
             state.repairs += u64::from(is_repair && state.condition != Condition::Intact);
         }
         member.note(change);
@@ -195,10 +221,10 @@ impl StateStore {
         (state.condition, state.lost) = match member.integrity {
             Integrity::Intact => (Condition::Intact, None),
             Integrity::New => (Condition::New, None),
-            Integrity::Joining => (Condition::Joining, None),
+            Integrity::Unsure => (Condition::Unsure, None),
             Integrity::Uninitialized => (Condition::Damaged, Some((0, Zxid::ZERO))),
-            Integrity::Damaged { had } => {
-                (Condition::Damaged, had.map(|had| (had.peer_epoch, had.zxid)))
+            Integrity::Damaged { .. } | Integrity::Replaced { .. } => {
+                (Condition::Damaged, member.integrity.lost().map(|had| (had.peer_epoch, had.zxid)))
             }
         };
         state.epochs = Some(epochs);
@@ -207,14 +233,15 @@ impl StateStore {
         state.is_unsynchronized = self.is_unsynchronized;
         state.copy_of = member.copy_of;
         if self.epoch_files.current > Some(epochs.current) {
-            self.write_current(epochs.current)?;
+            self.epochs.set_current(epochs.current)?;
+            self.epoch_files.current = Some(epochs.current);
         }
         if self.epoch_files.accepted > Some(epochs.accepted) {
-            self.write_accepted(epochs.accepted)?;
+            self.epochs.set_accepted(epochs.accepted)?;
+            self.epoch_files.accepted = Some(epochs.accepted);
         }
         self.write(state)?;
-        self.write_accepted(epochs.accepted)?;
-        self.write_current(epochs.current)?;
+        self.copy_epochs(epochs)?;
         if member.integrity == Integrity::Intact {
             self.incomplete.clear()?;
         }
@@ -261,7 +288,7 @@ impl StateStore {
         }
         self.is_failing = written.is_err();
         if written.is_ok() {
-            self.written = Some(state);
+            (self.written, self.is_outdated_on_disk) = (Some(state), false);
         }
     }
 
@@ -273,33 +300,34 @@ impl StateStore {
         Ok(())
     }
 
-    /// Writes the state file and `acceptedEpoch` again, unchanged.
+    /// Writes the state file again, unchanged, as a promise would.
     pub(crate) fn rewrite_promise(&mut self) -> Result<()> {
-        if let Some(state) = self.written {
-            self.write_file(state)?;
-        }
-        self.epoch_files.accepted.map_or(Ok(()), |epoch| self.epochs.set_accepted(epoch))
+        self.written.map_or(Ok(()), |state| self.write_file(state))
+    }
+
+    /// Records that a restored standalone server goes on in `epoch`.
+    pub(crate) fn begin_epoch(&mut self, epoch: Epoch) -> Result<()> {
+        let epochs = Epochs { accepted: epoch.0.into(), current: epoch.0.into() };
+        self.write(State { epochs: Some(epochs), ..self.state() })?;
+        self.copy_epochs(epochs)
     }
 
     fn write_file(&mut self, state: State) -> Result<()> {
         self.is_failing = true;
         self.file.write(&state)?;
-        (self.written, self.is_failing) = (Some(state), false);
+        (self.written, self.is_failing, self.is_outdated_on_disk) = (Some(state), false, false);
         Ok(())
     }
 
-    fn write_accepted(&mut self, epoch: i64) -> Result<()> {
-        if self.epoch_files.accepted != Some(epoch) {
-            self.epochs.set_accepted(epoch)?;
-            self.epoch_files.accepted = Some(epoch);
+    /// Brings Java's files up to date with the state file.
+    fn copy_epochs(&mut self, Epochs { accepted, current }: Epochs) -> Result<()> {
+        if self.epoch_files.accepted != Some(accepted) {
+            self.epochs.copy_accepted(accepted)?;
+            self.epoch_files.accepted = Some(accepted);
         }
-        Ok(())
-    }
-
-    fn write_current(&mut self, epoch: i64) -> Result<()> {
-        if self.epoch_files.current != Some(epoch) {
-            self.epochs.set_current(epoch)?;
-            self.epoch_files.current = Some(epoch);
+        if self.epoch_files.current != Some(current) {
+            self.epochs.copy_current(current)?;
+            self.epoch_files.current = Some(current);
         }
         Ok(())
     }

@@ -3,6 +3,9 @@
 //! A backup of a running server copies the state file later than the log, and a restore by name
 //! leaves it beside other logs. Neither is damage. So the file records its own
 //! [id](Vfs::file_id), and those of some logs and snapshots.
+//!
+//! An id proves nothing, because a moved disk or another kernel changes it too. So it only ever
+//! excuses files that contradict the state file, and no vote depends on it.
 
 use std::path::Path;
 
@@ -17,11 +20,21 @@ use crate::{DataDirs, EpochFiles, NamedFile, Result, STATE_FILE, State, names};
 pub enum Provenance {
     /// A server has written them all here.
     Original,
-    /// The state file is a copy, or every log and snapshot that it knew has been replaced.
+    /// The state file is a copy.
     Copied,
+    /// Every log and snapshot that the state file knew has been replaced.
+    Replaced,
     /// Files may have been restored over their originals, or only given another owner. They count
-    /// as copied if they contradict the state file.
+    /// as replaced if they contradict the state file.
     Uncertain,
+}
+
+impl Provenance {
+    /// Whether logs and snapshots may be others than those that `state` describes. The copy of a
+    /// stopped server has no such excuse.
+    pub fn is_foreign_to(self, state: &State) -> bool {
+        self == Provenance::Replaced || (self == Provenance::Copied && !state.is_closed)
+    }
 }
 
 /// Zeros where nothing is recorded, as in the files of 0.2.0.
@@ -64,7 +77,7 @@ impl Binding {
         state: &State,
         epochs: &EpochFiles,
     ) -> Result<Provenance> {
-        use Provenance::{Copied, Original, Uncertain};
+        use Provenance::{Copied, Original, Replaced, Uncertain};
         // Without a log, the volume of dataLogDir is more likely not mounted.
         let logs = names::logs(vfs, &dirs.log_dir())?;
         if self.state_file == 0 {
@@ -80,7 +93,7 @@ impl Binding {
         let snapshots = names::snapshots(vfs, &dirs.snap_dir())?;
         if snapshots.is_empty() {
             // Files that are merely gone are lost, unless an operator has removed the epochs too.
-            return Ok(if state.epochs.is_some() && !epochs.exist { Copied } else { Original });
+            return Ok(if state.epochs.is_some() && !epochs.exist { Replaced } else { Original });
         }
         let snapshots: Vec<_> = snapshots.iter().map(|file| id(vfs, &file.path)).collect();
         let log = logs.iter().find(|log| log.zxid == self.log_name);
@@ -89,7 +102,7 @@ impl Binding {
             |found: &FileId| self.snapshots.iter().any(|it| it.identity == found.identity);
         if is_same_log != Some(true) && !snapshots.iter().any(is_known) {
             // A server without a log may have written its only snapshot anew.
-            return Ok(if self.log == 0 { Uncertain } else { Copied });
+            return Ok(if self.log == 0 { Uncertain } else { Replaced });
         }
         let may_be_restored = match is_same_log {
             Some(true) => !snapshots.iter().any(|it| self.snapshots.contains(it)),

@@ -1,12 +1,10 @@
 //! The two epochs of an ensemble member (`QuorumPeer.loadDataBase`).
 //!
 //! `acceptedEpoch` is the highest epoch this server promised to follow, `currentEpoch` the epoch
-//! of the leader whose history it has. Both are decimal text. Each write is durable when it
-//! returns: temporary file, sync, rename, sync of the directory (known bug "epoch rename not
-//! durable").
+//! of the leader whose history it has. Both are decimal text. A write goes through a temporary file.
 //!
 //! The files have no checksum. The [state file](crate::State) has a copy of both, by which damage
-//! is noticed and undone.
+//! is noticed and undone. Where that copy is durable, an election need not wait for these files.
 
 use std::fmt;
 use std::io;
@@ -17,7 +15,7 @@ use proto::{Zxid, planted};
 use thiserror::Error;
 
 use crate::Error;
-use crate::vfs::{OpenMode, Vfs, read_full};
+use crate::vfs::{OpenMode, Vfs, VfsFile, read_full};
 
 const CURRENT: &str = "currentEpoch";
 const ACCEPTED: &str = "acceptedEpoch";
@@ -191,6 +189,16 @@ impl EpochStore {
         self.write(CURRENT, epoch)
     }
 
+    /// As [`EpochStore::set_accepted`], for an epoch that the state file has. Durable soon.
+    pub fn copy_accepted(&self, epoch: i64) -> Result<(), Error> {
+        self.copy(ACCEPTED, epoch)
+    }
+
+    /// As [`EpochStore::set_current`], for an epoch that the state file has. Durable soon.
+    pub fn copy_current(&self, epoch: i64) -> Result<(), Error> {
+        self.copy(CURRENT, epoch)
+    }
+
     /// `None` if there is no such file, `Some(None)` if it holds no epoch.
     fn read(&self, name: &str) -> Result<Option<Option<i64>>, Error> {
         let path = self.dir.join(name);
@@ -207,14 +215,26 @@ impl EpochStore {
     }
 
     fn write(&self, name: &str, epoch: i64) -> Result<(), Error> {
+        let (tmp, mut file) = self.stage(name, epoch)?;
+        file.sync_data().map_err(Error::io("sync", &tmp))?;
+        drop(file);
+        self.vfs.rename(&tmp, &self.dir.join(name)).map_err(Error::io("rename", &tmp))?;
+        self.vfs.sync_dir(&self.dir).map_err(Error::io("sync", &self.dir))
+    }
+
+    fn copy(&self, name: &str, epoch: i64) -> Result<(), Error> {
+        let (tmp, file) = self.stage(name, epoch)?;
+        drop(file);
         let path = self.dir.join(name);
+        self.vfs.rename(&tmp, &path).map_err(Error::io("rename", &tmp))?;
+        planted!(RenameNotSynced => return Ok(()));
+        self.vfs.sync_later(&path).map_err(Error::io("sync", &path))
+    }
+
+    fn stage(&self, name: &str, epoch: i64) -> Result<(PathBuf, Box<dyn VfsFile>), Error> {
         let tmp = self.dir.join(format!("{name}.tmp"));
         let mut file = self.vfs.open(&tmp, OpenMode::Create).map_err(Error::io("create", &tmp))?;
         file.write_all_at(epoch.to_string().as_bytes(), 0).map_err(Error::io("write", &tmp))?;
-        file.sync_data().map_err(Error::io("sync", &tmp))?;
-        drop(file);
-        self.vfs.rename(&tmp, &path).map_err(Error::io("rename", &tmp))?;
-        planted!(RenameNotSynced => return Ok(()));
-        self.vfs.sync_dir(&self.dir).map_err(Error::io("sync", &self.dir))
+        Ok((tmp, file))
     }
 }

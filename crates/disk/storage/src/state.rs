@@ -43,11 +43,11 @@ const IS_UNSYNCHRONIZED: i32 = 64;
 pub enum Condition {
     /// It could.
     Intact,
-    /// The files do not show what the server has promised.
+    /// The server has promised nothing since its files were made.
     #[default]
     New,
-    /// It was new, and has met an ensemble.
-    Joining,
+    /// It may have forgotten an acknowledgement.
+    Unsure,
     /// It waits for a leader's history.
     Damaged,
 }
@@ -106,7 +106,7 @@ pub struct State {
     pub committed: Zxid,
     /// Whether the server shut down cleanly, so that `durable` is the exact end.
     pub is_closed: bool,
-    /// Of a damaged history: its current epoch and exact end, if they are known.
+    /// Of a damaged history: its epoch and how far it can be read, if that is known.
     pub lost: Option<(i64, Zxid)>,
     /// The leader whose snapshot the tree comes from, until other servers have confirmed it.
     pub copy_of: Option<ServerId>,
@@ -194,13 +194,18 @@ impl StateFile {
         self.sequence.is_none() && self.vfs.metadata(&self.dir.join(STATE_FILE)).is_ok()
     }
 
-    /// Writes both slots, so that damage to one cannot bring an older state back. Durable on
-    /// return.
+    /// Writes both slots, so that damage to one cannot bring an older state back. It waits for one
+    /// flush, after which the first is durable.
     pub fn write(&mut self, state: &State) -> Result<()> {
-        if self.sequence.is_some() {
-            self.write_once(state)?;
-        }
-        self.write_once(state)
+        self.write_once(state)?;
+        let path = self.dir.join(STATE_FILE);
+        // The lower number makes the next write go to this slot, and leave the durable one alone.
+        let sequence = self.sequence.expect("the file has been written").wrapping_sub(1);
+        let mut file = self.vfs.open(&path, OpenMode::Write).map_err(Error::io("open", &path))?;
+        file.write_all_at(&encode(sequence, state, self.stored), slot_offset(sequence))
+            .map_err(Error::io("write", &path))?;
+        planted!(RenameNotSynced => return Ok(()));
+        self.vfs.sync_later(&path).map_err(Error::io("sync", &path))
     }
 
     /// Writes one slot, for a change that may be lost with it. Durable on return.
@@ -215,9 +220,8 @@ impl StateFile {
             }
             file => file.map_err(Error::io("open", &path))?,
         };
-        let offset = (sequence as u64 % 2) * SLOT_BYTES as u64;
         let binding = self.binding.unwrap_or_default();
-        file.write_all_at(&encode(sequence, state, binding), offset)
+        file.write_all_at(&encode(sequence, state, binding), slot_offset(sequence))
             .map_err(Error::io("write", &path))?;
         planted!(RenameNotSynced => {
             self.sequence = Some(sequence);
@@ -255,6 +259,10 @@ pub(crate) fn sync(vfs: &dyn Vfs, snap_dir: &Path) -> Result<()> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(Error::io("open", &path)(error)),
     }
+}
+
+fn slot_offset(sequence: i64) -> u64 {
+    (sequence as u64 % 2) * SLOT_BYTES as u64
 }
 
 fn read(vfs: &dyn Vfs, path: &Path) -> Result<Option<Slot>> {
@@ -304,7 +312,7 @@ fn encode(sequence: i64, state: &State, binding: Binding) -> Vec<u8> {
 }
 
 fn decode(slot: &[u8]) -> Option<Slot> {
-    use Condition::{Damaged, Intact, Joining, New};
+    use Condition::{Damaged, Intact, New, Unsure};
     let mut r = Reader::new(slot);
     let (magic, version, sequence) = (r.i32().ok()?, r.i32().ok()?, r.i64().ok()?);
     let (flags, condition) = (r.i32().ok()?, r.u8().ok()?);
@@ -330,7 +338,7 @@ fn decode(slot: &[u8]) -> Option<Slot> {
     }
     let [accepted, current, ensemble, durable, committed, lost_epoch, lost_zxid, repairs] = numbers;
     let state = State {
-        condition: *[Intact, New, Joining, Damaged].get(usize::from(condition))?,
+        condition: *[Intact, New, Unsure, Damaged].get(usize::from(condition))?,
         epochs: (flags & HAS_EPOCHS != 0).then_some(Epochs { accepted, current }),
         ensemble: ensemble as u64,
         is_confirmed: flags & IS_CONFIRMED != 0,

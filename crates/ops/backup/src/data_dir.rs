@@ -2,7 +2,7 @@
 //!
 //! The result is one snapshot at the start of a new epoch, far above the old ones, with a new
 //! ensemble id. Clients accept it because its zxid is higher than any that they have seen. An old
-//! member loses every election to it and finds no log to continue, so it gets a snapshot.
+//! member stays out. The server that first continues the result chooses a fresh epoch above it.
 //!
 //! Invariant: the files depend on nothing but the source and the point, so every host gets the same.
 
@@ -184,10 +184,11 @@ fn write_epochs(vfs: &Arc<dyn Vfs>, dir: &Path, state: &State, start: Zxid) -> R
     files.set_accepted(epoch)?;
     files.set_current(epoch)?;
     let origin = [state.zxid.0, state.tree.digest()].map(i64::to_be_bytes).concat();
+    let id = u64::from(crc32fast::hash(&origin)) << 32 | u64::from(start.epoch());
     StateFile::open(vfs.clone(), dir)?.0.write(&storage::State {
-        condition: Condition::Intact,
+        condition: Condition::New,
         epochs: Some(Epochs { accepted: epoch, current: epoch }),
-        ensemble: u64::from(crc32fast::hash(&origin)) << 32 | u64::from(start.epoch()),
+        ensemble: zab::integrity::EnsembleId::value_from(id),
         is_confirmed: true,
         durable: start,
         ..storage::State::default()

@@ -30,7 +30,7 @@ pub struct RestoreOptions {
 pub struct DataDirOptions {
     pub data_dir: PathBuf,
     pub data_log_dir: Option<PathBuf>,
-    pub expire_sessions: bool,
+    pub keep_sessions: bool,
     pub epoch: Option<u32>,
     pub dry_run: bool,
 }
@@ -150,7 +150,7 @@ impl DataDirPlan {
         }
         let has_later_users = from.at.is_some() && restore.ends_with_users();
         let mut state = restore.rebuild(None)?;
-        if to.expire_sessions {
+        if !to.keep_sessions {
             state.close_sessions();
         }
         Ok(DataDirPlan {

@@ -12,17 +12,24 @@ fn survivor<'a>(survey: &'a Survey<'_>, id: ServerId) -> Option<&'a Survivor> {
     survey.survivors.iter().find(|survivor| survivor.id == id)
 }
 
+fn no_answer(survey: &Survey<'_>, id: ServerId) -> String {
+    match survey.unanswered.iter().find(|(server, _)| *server == id) {
+        Some((_, error)) => format!("no answer, although its election port is open: {error}"),
+        None => "no answer".to_owned(),
+    }
+}
+
 pub(super) fn servers_json(config: &Config, survey: &Survey<'_>) -> Vec<Value> {
     let row = |member: &Member| {
         let survivor = survivor(survey, member.id);
-        let status = survivor.and_then(|survivor| survivor.status.as_ref().ok());
+        let status = survivor.and_then(|survivor| survivor.status.as_ref());
         json!({
             "id": member.id.0,
             "role": member.role.to_string(),
             "epoch": status.map(|it| it.history_end.peer_epoch),
             "zxid": status.map(|it| it.history_end.zxid.to_string()),
             "digest": status.and_then(|it| it.digests.first()).map(|(_, digest)| digest.to_string()),
-            "data": survivor.map_or_else(|| "no answer".to_owned(), Survivor::condition),
+            "data": survivor.map_or_else(|| no_answer(survey, member.id), Survivor::condition),
         })
     };
     config.ensemble.membership.members.values().map(row).collect()
@@ -46,7 +53,7 @@ pub(super) fn servers(config: &Config, survey: &Survey<'_>) -> String {
 pub(super) fn plan(config: &Config, survey: &Survey<'_>, plan: &Plan) -> Vec<String> {
     let (me, epoch) = (survey.me, plan.recovery.epoch().0);
     let voters = format!("Voters afterwards: {}.", ids(plan.list.voters()));
-    let status = survivor(survey, me).and_then(|it| it.status.as_ref().ok());
+    let status = survivor(survey, me).and_then(|it| it.status.as_ref());
     if let Source::Recovered(source) = plan.source {
         let joins = format!("Server {me} joins server {source}, which has been recovered.");
         let lost = "May be lost: writes that only this server has. Its files are set aside.";

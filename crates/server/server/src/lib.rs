@@ -25,6 +25,7 @@ mod clients;
 mod clock;
 pub mod control;
 mod ensemble;
+mod epoch_clock;
 mod failure;
 mod four_letter;
 mod limits;

@@ -233,6 +233,7 @@ pub(crate) fn limits(config: &Config) -> Limits {
 
 fn recovery(config: &Config) -> RecoveryOptions {
     RecoveryOptions {
+        may_end_early: false,
         trust_empty: config.storage.trust_empty_snapshot,
         db_autocreate: config.storage.autocreate_database,
         snapshot: snapshot(config),

@@ -68,7 +68,6 @@ pub struct Status {
     /// Why the voters that are present elect no leader, and when that was reported.
     wait_reason: RwLock<Option<(String, Instant)>>,
     pub(crate) is_log_disk_full: AtomicBool,
-    is_shedding: AtomicBool,
 }
 
 impl Status {
@@ -83,7 +82,6 @@ impl Status {
             unwritten_views: AtomicUsize::new(0),
             wait_reason: RwLock::new(None),
             is_log_disk_full: AtomicBool::new(false),
-            is_shedding: AtomicBool::new(false),
         }
     }
 
@@ -131,15 +129,6 @@ impl Status {
 
     pub fn is_serving(&self) -> bool {
         self.state() == State::Serving
-    }
-
-    /// Whether this follower is starved, and leaves the clients to the other servers.
-    pub fn is_shedding(&self) -> bool {
-        self.is_shedding.load(Ordering::Acquire)
-    }
-
-    pub(crate) fn set_shedding(&self, is_shedding: bool) {
-        self.is_shedding.store(is_shedding, Ordering::Release);
     }
 
     pub fn is_stopping(&self) -> bool {

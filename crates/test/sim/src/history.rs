@@ -86,16 +86,6 @@ impl History {
         self.calls.len() - 1
     }
 
-    /// The transactions after `zxid` have ended with their ensemble, and so has what they showed.
-    pub(crate) fn forget_after(&mut self, zxid: Zxid) {
-        for call in &mut self.calls {
-            call.answer.take_if(|answer| answer.zxid > zxid);
-            call.floor = call.floor.min(zxid);
-        }
-        self.acknowledged = self.acknowledged.min(zxid);
-        self.gone.clear();
-    }
-
     pub(crate) fn answer(&mut self, call: usize, answer: Answer) {
         let asked = &mut self.calls[call];
         if asked.is_write() && !self.undecided.contains(&asked.conn) {

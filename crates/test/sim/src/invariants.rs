@@ -19,8 +19,6 @@ type Rank = (i64, Zxid, bool, ServerId);
 pub(crate) struct Invariants {
     /// Everything committed, in order.
     pub(crate) committed: Vec<Entry>,
-    /// What an ensemble without nodes had committed before it gave way to another.
-    superseded: Vec<Entry>,
     /// The leader of each epoch.
     pub(crate) established: BTreeMap<Epoch, ServerId>,
     /// How much was committed before an epoch was established.
@@ -58,10 +56,7 @@ impl Invariants {
     }
 
     /// A server considers `history` committed.
-    pub(crate) fn commit(&mut self, at_ms: i64, who: ServerId, disk: &Record, history: &[Entry]) {
-        if self.is_superseded(disk, history) {
-            return;
-        }
+    pub(crate) fn commit(&mut self, at_ms: i64, who: ServerId, history: &[Entry]) {
         if !agree(&self.committed, history) {
             let what = format!(
                 "server {who} commits up to {} what differs from the {} commits before",
@@ -72,21 +67,6 @@ impl Invariants {
         }
         if let Some(more) = history.get(self.committed.len()..) {
             self.committed.extend_from_slice(more);
-        }
-    }
-
-    /// Whether a server that has not joined the new ensemble yet has commits of the old one.
-    fn is_superseded(&self, disk: &Record, history: &[Entry]) -> bool {
-        disk.wiped && holds(&self.superseded, history)
-    }
-
-    /// The ensemble gives way to `history`. Only what both have in common stays committed.
-    pub(crate) fn supersede(&mut self, history: &[Entry]) {
-        let common = self.committed.iter().zip(history).take_while(|(old, new)| old == new).count();
-        self.superseded = self.committed.clone();
-        self.committed.truncate(common);
-        for count in self.before.values_mut() {
-            *count = common.min(*count);
         }
     }
 
@@ -152,7 +132,7 @@ impl Invariants {
             format!("server {who} has {hole:?} side by side in its log")
         });
         let snapshot = disk.newest_snapshot();
-        let decided = holds(&self.committed, snapshot) || self.is_superseded(disk, snapshot);
+        let decided = holds(&self.committed, snapshot);
         self.check(at_ms, decided, "Z24 snapshot", &|| {
             format!(
                 "server {who} has a snapshot up to {} with something that is not committed",

@@ -110,8 +110,6 @@ pub struct Knobs {
     pub log_bytes_max: Option<u64>,
     /// `zookeeper.forceSnapshotSync`.
     pub force_snapshot: bool,
-    /// See [`zab::Limits::spare_witnesses`].
-    pub spare_witnesses: bool,
     /// How much may wait in memory for a learner that joins, bytes.
     pub backlog_max_bytes: usize,
     /// `zookeeper.closeSessionTxn.enabled`.
@@ -183,7 +181,6 @@ impl Knobs {
             log_step_bytes: rng.one_of(&[0, 4096, 16384]),
             log_bytes_max: rng.one_of(&[None, None, Some(2000)]),
             force_snapshot: rng.chance(60),
-            spare_witnesses: true,
             backlog_max_bytes: usize::MAX,
             close_session_txn: rng.chance(900),
             epoch_wait_max_ms: rng.one_of(&[None, Some(500)]),
@@ -249,7 +246,6 @@ impl Knobs {
             log_step_bytes: 4096,
             log_bytes_max: None,
             force_snapshot: false,
-            spare_witnesses: true,
             backlog_max_bytes: usize::MAX,
             close_session_txn: true,
             epoch_wait_max_ms: None,

@@ -35,8 +35,6 @@ pub(crate) struct Server {
     pub(crate) watches: Watches,
     /// Whether clients are accepted.
     pub(crate) is_serving: bool,
-    /// Whether it refuses clients all the same, because it is starved.
-    pub(crate) is_shedding: bool,
     /// When it last began to serve, on the clock of the world.
     pub(crate) serves_since_ms: i64,
     /// When each session last tried to reconnect here, on the clock of the world.
@@ -122,7 +120,7 @@ impl Machine {
     }
 
     pub(crate) fn is_serving(&self) -> bool {
-        self.server.as_ref().is_some_and(|server| server.is_serving && !server.is_shedding)
+        self.server.as_ref().is_some_and(|server| server.is_serving)
     }
 
     /// Whether its tree has changed without a transaction, or was copied from one that has.

@@ -89,6 +89,7 @@ schedules! {
     access_java_follower
     access_java_leader
     client_ahead
+    copy_moved
     copy_no_vote
     damage_current_epoch
     damage_epoch_end
@@ -98,23 +99,19 @@ schedules! {
     damage_majority
     damage_other_ensemble
     damage_other_ensemble_leader
-    damage_other_ensemble_supersedes
     damage_restore_then_log
     damage_state_file_follower
     damage_state_files
     damage_state_files_observer
     damage_state_then_log
     diverged_copy
-    diverged_during_backoff
     diverged_follower
     diverged_leader
-    diverged_leader_forced
-    diverged_leader_forgets
     diverged_leader_restart
     diverged_leader_snapshot
-    diverged_leader_unaware
     diverged_no_snapshot
     diverged_tie
+    diverged_twice
     early_commit_answers
     early_commit_down
     early_commit_five
@@ -130,6 +127,7 @@ schedules! {
     early_commit_wiped
     election_voter_leaves
     empty_first_start
+    empty_interrupted_start
     empty_majority
     empty_needs_all_voters
     empty_not_new
@@ -144,13 +142,11 @@ schedules! {
     expiry_slow_reconnect
     gray_accused_returns
     gray_blocked_port
-    gray_deaf_leader
     gray_deserted_leader
     gray_detection_off
     gray_frozen_follower
     gray_healed_links
     gray_hung_leader
-    gray_java_leader_returns
     gray_last_choice_votes
     gray_leader_dies_in_sync
     gray_needed_last_choice
@@ -167,6 +163,7 @@ schedules! {
     heartbeat_deaf_leader
     heartbeat_silent_leader
     heartbeat_slow_disks
+    keep_blip
     keep_disabled
     keep_full_disk
     keep_held_at_leader
@@ -201,7 +198,6 @@ schedules! {
     oracle_alone
     oracle_denies
     partial_bridge
-    partial_hub
     partial_ring
     partial_star
     read_only_ahead

@@ -46,10 +46,13 @@ pub struct Args {
     #[arg(long, value_name = "DIR", conflicts_with = "path")]
     #[arg(value_parser = command_line::local_dir())]
     data_log_dir: Option<PathBuf>,
-    /// Leave out the sessions and their ephemerals, so that every client begins a new session
+    /// Leave out the sessions and their ephemerals, so that every client begins a new session (the default)
     #[arg(long, conflicts_with = "path")]
     expire_sessions: bool,
-    /// Begin at this epoch, to supersede an earlier restore from the same source
+    /// Keep the sessions of that moment; their clients are not told that the data went back
+    #[arg(long, conflicts_with_all = ["path", "expire_sessions"])]
+    keep_sessions: bool,
+    /// Begin above this epoch, which the old ensemble has not reached
     #[arg(long, conflicts_with = "path")]
     epoch: Option<u32>,
     /// Restore this subtree on the running ensemble of --servers
@@ -104,7 +107,7 @@ impl Args {
         let to = DataDirOptions {
             data_dir: data_dir.to_owned(),
             data_log_dir: self.data_log_dir.clone(),
-            expire_sessions: self.expire_sessions,
+            keep_sessions: self.keep_sessions,
             epoch: self.epoch,
             dry_run: self.write.dry_run,
         };

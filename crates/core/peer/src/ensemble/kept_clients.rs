@@ -24,7 +24,7 @@ use crate::{ConnId, Connect, Forwarded, Input, Settings};
 
 /// A connection is kept for at most its session timeout divided by this, from the last contact with
 /// the leader. A client pings after a third, so the last third is left for it to find another server.
-const TIMEOUT_DIVISOR: i64 = 3;
+pub(crate) const TIMEOUT_DIVISOR: i64 = 3;
 
 /// The time for a change of leader where heartbeats are faster than this, or off.
 const LEADER_WAIT_MIN_MS: i64 = 1000;

@@ -189,7 +189,7 @@ impl Peer {
         self.emit_after_log(Output::CloseClients);
     }
 
-    fn report_not_kept(&mut self, count: usize, reason: NotKept) {
+    pub(super) fn report_not_kept(&mut self, count: usize, reason: NotKept) {
         if count > 0 {
             self.notices.push(Notice::ConnectionsNotKept { count, reason });
         }

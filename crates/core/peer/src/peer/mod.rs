@@ -8,10 +8,12 @@
 //! | `apply.rs` | commits to the tree, and the replies, read barriers and snapshots that follow |
 //! | `roles.rs` | the inputs and outputs of [`Member`], with its disk commands |
 //! | `leader_change.rs` | the end of one role, the kept clients, and the start of the next |
+//! | `out_of_contact.rs` | the clients of a server that keeps its role without a quorum's heartbeats |
 
 mod apply;
 mod clients;
 mod leader_change;
+mod out_of_contact;
 mod requests;
 mod roles;
 
@@ -184,6 +186,11 @@ impl Peer {
         peer
     }
 
+    /// Makes a standalone server give out the zxids of a later epoch.
+    pub fn begin_epoch(&mut self, epoch: Epoch) {
+        self.proposals.begin_epoch(epoch);
+    }
+
     /// Takes one input. `tree` is the tree as it was left by the last [`Peer::apply`].
     pub fn handle(&mut self, now: Now, input: Input, tree: &DataTree) {
         if self.member().and_then(Member::leader).is_some() {
@@ -204,7 +211,6 @@ impl Peer {
         self.drain_member_outputs(tree);
         self.advance_leader_change(tree);
         self.advance_read_barriers(tree);
-        // A mismatch is asked about again after the backoff, even if no more writes come.
         self.verify_tree(tree);
         self.checkpoints.update(now.monotonic_ms, self.committed_upto());
     }

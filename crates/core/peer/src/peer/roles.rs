@@ -75,6 +75,7 @@ impl Peer {
             // The member may send its status, which must describe the present tree.
             self.report_digests(tree);
             self.feed(member::Input::Timeout);
+            self.close_clients_out_of_contact();
         }
     }
 
@@ -116,9 +117,7 @@ impl Peer {
 
     /// After a mismatch the member asks the others which tree is right.
     pub(super) fn verify_tree(&mut self, tree: &DataTree) {
-        let now_ms = self.now.monotonic_ms;
-        if tree.digest_differs() && self.member().is_some_and(|member| member.would_verify(now_ms))
-        {
+        if tree.digest_differs() && self.member().is_some_and(|it| !it.knows_of_mismatch()) {
             self.report_digests(tree);
             self.drain_member_outputs(tree);
         }
@@ -140,6 +139,7 @@ impl Peer {
         match output {
             Out::Notify { to, notification } => self.emit(Output::Notify { to, notification }),
             Out::Reconnect => self.emit(Output::Reconnect),
+            Out::Confirm(server) => self.emit(Output::Confirm(server)),
             Out::Lead => {
                 if !self.ensemble().member.leads_with_clients() {
                     self.close_kept_clients(NotKept::OwnRole);

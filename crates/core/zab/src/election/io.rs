@@ -1,7 +1,5 @@
 //! The settings, inputs and outputs of an election.
 
-use std::collections::BTreeSet;
-
 use proto::ServerId;
 
 use super::{HistoryEnd, Vote};
@@ -20,11 +18,6 @@ pub struct Settings {
     /// The longest backoff before votes are resent
     /// (`zookeeper.fastleader.maxNotificationInterval`), ms.
     pub notification_interval_max_ms: i64,
-    /// After how many failed attempts to follow it a candidate is left out. Java has no such limit
-    /// and elects an unreachable server indefinitely.
-    pub failed_attempts_max: u32,
-    /// How long a candidate stays excluded, ms, unless the exclusion blocks the election.
-    pub excluded_ms: i64,
     /// Whether a newer configuration is adopted before the vote that carries it
     /// (`reconfigEnabled`).
     pub takes_configs: bool,
@@ -36,8 +29,6 @@ impl Default for Settings {
             finalize_wait_ms: 200,
             notification_interval_min_ms: 200,
             notification_interval_max_ms: 60_000,
-            failed_attempts_max: 3,
-            excluded_ms: 10_000,
             takes_configs: false,
         }
     }
@@ -52,19 +43,16 @@ pub enum Input {
         /// or its disk is empty or damaged and that was not confirmed as intended.
         history_end: Option<HistoryEnd>,
     },
-    /// As [`Input::Start`], for a server that is not intact: it votes for nothing worse than the
-    /// best history there is.
+    /// As [`Input::Start`], for a server that offers no history of its own. It votes for nothing
+    /// worse than this one.
     Support {
         /// The server with that history, possibly this one.
         candidate: ServerId,
         /// Where that server's history ends.
         history_end: HistoryEnd,
     },
-    /// This server has led, and stopped hearing from its followers: the next search begins
-    /// isolated.
-    LostContact,
-    /// The servers that rank below all others, because they have made no progress lately.
-    LastChoices(BTreeSet<ServerId>),
+    /// As [`Input::Start`], for a voter that casts no vote, but may follow the leader of the others.
+    StandBack,
     /// The role that was decided on has ended. Votes are kept until the next start.
     Stop,
     /// A reconfiguration or a transfer designated the leader, so no election is held.
@@ -73,16 +61,6 @@ pub enum Input {
         leader: ServerId,
         /// Where this server's history ends.
         history_end: HistoryEnd,
-    },
-    /// The leader decided on could not be followed, or could not get followers.
-    AttemptFailed {
-        /// The elected server, possibly this one.
-        leader: ServerId,
-    },
-    /// The attempt failed after all of initLimit, which is too long to repeat several times.
-    AttemptTimedOut {
-        /// The elected server, possibly this one.
-        leader: ServerId,
     },
     /// The leader decided on is established.
     Established {

@@ -16,12 +16,8 @@ pub(super) struct Looking {
     own: Vote,
     /// Whether this server's vote may count.
     may_vote: bool,
-    /// This server votes for no history below this one.
-    floor: Option<HistoryEnd>,
     /// This server's present vote.
     pub(super) proposal: Vote,
-    /// Candidates that could not be followed lately. They rank below all others.
-    excluded: BTreeSet<ServerId>,
     /// The servers notified of the current round, see [`Looking::may_send_round_to`].
     sent_round: BTreeSet<ServerId>,
     /// Whether this server has begun a round because of a vote for a history that it lacks.
@@ -57,7 +53,6 @@ impl Looking {
         history_end: Option<HistoryEnd>,
         quorums: &Quorums,
         round: i64,
-        excluded: BTreeSet<ServerId>,
     ) -> Self {
         let voter = quorums.is_voter(me);
         let own = own_vote(me, history_end, voter, round);
@@ -66,9 +61,7 @@ impl Looking {
             me,
             own,
             may_vote,
-            floor: None,
             proposal: own,
-            excluded,
             sent_round: BTreeSet::new(),
             has_voided_round: false,
             received: BTreeMap::new(),
@@ -87,33 +80,8 @@ impl Looking {
     pub(super) fn support(&mut self, candidate: ServerId) {
         if self.may_vote {
             self.own.leader = candidate;
-            self.floor = Some(self.own.history_end);
             self.begin_round(self.own.round);
         }
-    }
-
-    /// Makes a server that ranks itself last vote for no history below its own. A quorum that needs
-    /// this vote could not establish such a leader.
-    pub(super) fn keep_own_history(&mut self) {
-        self.floor = Some(self.own.history_end);
-    }
-
-    /// Changes the excluded candidates within the round, if the present proposal stays the best of its
-    /// votes. A needless new round would void the votes of those that have just chosen that proposal.
-    pub(super) fn try_exclude(&mut self, excluded: BTreeSet<ServerId>) -> bool {
-        let proposed = self.proposal.leader;
-        let has_vote = |server: ServerId| {
-            server == self.me || self.received.values().any(|it| it.vote.leader == server)
-        };
-        let rival_rises =
-            self.excluded.difference(&excluded).any(|it| *it != proposed && has_vote(*it));
-        // A server that falls itself needs `keep_own_history` from its first vote on.
-        let falls = excluded.difference(&self.excluded).any(|it| [proposed, self.me].contains(it));
-        let stays_best = !rival_rises && !falls;
-        if stays_best {
-            self.excluded = excluded;
-        }
-        stays_best
     }
 
     /// Whether to send the current round to an observer or a server in an older round. A server
@@ -134,6 +102,7 @@ impl Looking {
     }
 
     fn begin_round(&mut self, round: i64) {
+        assert!(round >= self.own.round, "rounds never fall during a search");
         self.own.round = round;
         self.received.clear();
         self.proposal = self.own;
@@ -153,6 +122,14 @@ impl Looking {
 
     fn take_looking(&mut self, quorums: &Quorums, from: ServerId, ballot: Ballot) -> Step {
         let vote = ballot.vote;
+        // The candidate no longer stands, so the votes for it are void.
+        if vote.history_end.zxid == NOTHING_LOADED
+            && from == self.proposal.leader
+            && vote.round > self.own.round
+        {
+            self.begin_round(vote.round);
+            return Step::Broadcast;
+        }
         // A server that may not vote, here or there, has nothing to compare.
         let nothing_loaded = self.own.history_end.zxid == NOTHING_LOADED;
         if nothing_loaded || vote.history_end.zxid == NOTHING_LOADED || vote.round < self.own.round
@@ -172,6 +149,7 @@ impl Looking {
             step = Step::Broadcast;
         }
         if self.is_better(quorums, &vote) && !self.overstates_own_history(&vote) {
+            assert_eq!(vote.round, self.own.round, "a vote is adopted in its own round");
             self.proposal = vote;
             step = Step::Broadcast;
         }
@@ -250,14 +228,9 @@ impl Looking {
         ballots.get(&vote.leader).is_some_and(|ballot| ballot.state == ServerState::Leading)
     }
 
-    /// Whether `vote` beats the present proposal. Excluded candidates rank below all others, but
-    /// above an abstention.
+    /// Whether `vote` beats the present proposal, in the one order that all servers use.
     fn is_better(&self, quorums: &Quorums, vote: &Vote) -> bool {
-        if !quorums.may_lead(vote.leader) || Some(vote.history_end) < self.floor {
-            return false;
-        }
-        let rank = |vote: &Vote| (!self.excluded.contains(&vote.leader), vote.rank(quorums));
-        rank(vote) > rank(&self.proposal)
+        quorums.may_lead(vote.leader) && vote.rank(quorums) > self.proposal.rank(quorums)
     }
 
     /// Whether a quorum votes for this server's proposal.
@@ -275,33 +248,6 @@ impl Looking {
         self.received.get(&server).is_some_and(|ballot| ballot.vote == self.proposal)
     }
 
-    /// Candidates excluded here but voted for by others, so that no candidate gets a quorum. This
-    /// server may be one of them.
-    pub(super) fn disputed(&self, quorums: &Quorums) -> Vec<ServerId> {
-        let is_looking = |ballot: &Ballot| ballot.state == ServerState::Looking;
-        let is_here = |server| self.received.get(&server).is_some_and(is_looking);
-        if !self.may_vote || self.has_quorum(quorums) || !quorums.is_quorum(is_here) {
-            return Vec::new();
-        }
-        // Every server begins with a vote for itself, even if it has excluded itself.
-        let is_first_vote = |from: ServerId, server: ServerId| from == self.me && server == self.me;
-        let voted_for = |server: &ServerId| {
-            self.received.iter().any(|(from, ballot)| {
-                is_looking(ballot)
-                    && ballot.vote.leader == *server
-                    && !is_first_vote(*from, *server)
-            })
-        };
-        self.excluded.iter().copied().filter(voted_for).collect()
-    }
-
-    /// Whether `server` votes for itself with a later history than the present proposal has.
-    pub(super) fn is_ahead(&self, server: ServerId) -> bool {
-        self.received.get(&server).is_some_and(|ballot| {
-            ballot.vote.leader == server && ballot.vote.history_end > self.proposal.history_end
-        })
-    }
-
     /// Records this server's own ballot.
     fn record_own(&mut self) {
         if self.may_vote {
@@ -317,10 +263,6 @@ impl Looking {
 
     pub(super) fn round(&self) -> i64 {
         self.own.round
-    }
-
-    pub(super) fn excluded(&self) -> &BTreeSet<ServerId> {
-        &self.excluded
     }
 }
 
@@ -349,7 +291,7 @@ mod tests {
         let [candidate, other, me] = [1, 2, 3].map(ServerId);
         let best = HistoryEnd { peer_epoch: 5, zxid: Zxid::new(5, 2) };
         for history_end in [best, HistoryEnd { peer_epoch: 6, ..best }] {
-            let mut looking = Looking::new(me, Some(best), &quorums, 1, BTreeSet::new());
+            let mut looking = Looking::new(me, Some(best), &quorums, 1);
             looking.support(candidate);
             for round in [1, 2] {
                 let vote = Vote { leader: me, history_end, round };
@@ -362,31 +304,5 @@ mod tests {
                 assert_eq!(looking.round(), 2, "it begins one new round, and no more");
             }
         }
-    }
-
-    #[test]
-    fn within_a_round_the_proposal_may_rise_but_not_fall() {
-        let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
-        let candidate = ServerId(3);
-        // The second is an observer, whose own vote is not among those received.
-        for me in [candidate, ServerId(4)] {
-            let end = Some(HistoryEnd::default());
-            let mut looking = Looking::new(me, end, &quorums, 1, BTreeSet::from([candidate]));
-            looking.proposal.leader = candidate;
-            assert!(looking.try_exclude(BTreeSet::new()));
-            assert!(!looking.try_exclude(BTreeSet::from([candidate])));
-        }
-    }
-
-    #[test]
-    fn within_a_round_a_rival_may_fall_but_not_rise() {
-        let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
-        let (rival, history_end) = (ServerId(1), HistoryEnd::default());
-        let mut looking =
-            Looking::new(ServerId(3), Some(history_end), &quorums, 1, BTreeSet::new());
-        let vote = Vote { leader: rival, history_end, round: 1 };
-        looking.take(&quorums, rival, Ballot { vote, state: ServerState::Looking, version: 2 });
-        assert!(looking.try_exclude(BTreeSet::from([rival])));
-        assert!(!looking.try_exclude(BTreeSet::new()));
     }
 }

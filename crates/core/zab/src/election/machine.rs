@@ -4,8 +4,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use proto::ServerId;
 
-use super::candidates::Candidates;
-use super::connectivity::Connectivity;
 use super::looking::{Looking, NOTHING_LOADED, Step};
 use super::vote::{Ballot, HistoryEnd, Vote};
 use super::{Input, Output, Settings};
@@ -28,16 +26,12 @@ pub struct Election {
     phase: Phase,
     /// The last round taken part in (`logicalclock`); rounds never fall while looking.
     round: i64,
-    candidates: Candidates,
-    connectivity: Connectivity,
-    /// See [`Input::LastChoices`].
-    last_choices: BTreeSet<ServerId>,
-    /// The last choices without which the present search finds no leader.
-    needed: BTreeSet<ServerId>,
-    /// When this server calls itself isolated, unless it has heard from a quorum.
-    isolated_at_ms: Option<i64>,
-    /// See [`Input::Support`].
-    supported: Option<ServerId>,
+    /// How the present search was begun.
+    part: Part,
+    /// The servers heard from since the last role ended.
+    heard: BTreeSet<ServerId>,
+    /// The voters that have said that they stand last. Their votes are not waited for.
+    given_way: BTreeSet<ServerId>,
     /// The servers that were reached, or sent a vote, at least once.
     seen: BTreeSet<ServerId>,
     /// The servers in `seen` that are unreachable now. One that was never seen may be about to
@@ -51,7 +45,7 @@ pub struct Election {
 enum Phase {
     /// Between roles. The latest notification of each server is kept for the next search.
     Idle(Buffered),
-    Looking(Box<Looking>, Option<HistoryEnd>),
+    Looking(Box<Looking>),
     Settled {
         state: ServerState,
         vote: Vote,
@@ -59,6 +53,14 @@ enum Phase {
         /// so they are buffered until this server detects it too.
         looking: BTreeMap<ServerId, Received>,
     },
+}
+
+/// See the inputs that begin a search.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Part {
+    Own(Option<HistoryEnd>),
+    Support(ServerId, HistoryEnd),
+    StandBack,
 }
 
 type Buffered = BTreeMap<ServerId, Notification>;
@@ -81,12 +83,9 @@ impl Election {
             proposed: None,
             phase: Phase::Idle(BTreeMap::new()),
             round: 0,
-            candidates: Candidates::default(),
-            connectivity: Connectivity::default(),
-            last_choices: BTreeSet::new(),
-            needed: BTreeSet::new(),
-            isolated_at_ms: None,
-            supported: None,
+            part: Part::Own(None),
+            heard: BTreeSet::new(),
+            given_way: BTreeSet::new(),
             seen: BTreeSet::new(),
             down: BTreeSet::new(),
             oracle: Oracle::default(),
@@ -97,26 +96,14 @@ impl Election {
     /// Feeds one input. Afterwards drain [`Election::poll_output`].
     pub fn handle(&mut self, now_ms: i64, input: Input) {
         match input {
-            Input::Start { history_end } => {
-                self.supported = None;
-                self.isolated_at_ms = Some(now_ms + 2 * self.settings.finalize_wait_ms);
-                self.start(now_ms, history_end);
-            }
+            Input::Start { history_end } => self.start(now_ms, Part::Own(history_end)),
             Input::Support { candidate, history_end } => {
-                self.supported = Some(candidate);
-                self.isolated_at_ms = None;
-                self.start(now_ms, Some(history_end));
+                self.start(now_ms, Part::Support(candidate, history_end));
             }
+            Input::StandBack => self.start(now_ms, Part::StandBack),
             Input::Stop => {
-                self.connectivity.role_ended();
-                self.needed.clear();
+                self.heard.clear();
                 self.phase = Phase::Idle(self.buffered(now_ms));
-            }
-            Input::LostContact => _ = self.connectivity.set_isolated(self.me, true),
-            Input::LastChoices(servers) => self.set_last_choices(now_ms, servers),
-            Input::AttemptFailed { leader } => self.candidates.failed(now_ms, leader, 1),
-            Input::AttemptTimedOut { leader } => {
-                self.candidates.failed(now_ms, leader, self.settings.failed_attempts_max);
             }
             Input::Appointed { leader, history_end } => {
                 let round = self.round;
@@ -130,7 +117,7 @@ impl Election {
             }
             Input::LinkUp(server) => self.link_up(server),
             Input::LinkDown(server) => {
-                self.connectivity.lost(server);
+                self.heard.remove(&server);
                 if self.seen.contains(&server) {
                     self.down.insert(server);
                     self.decide_if_final(now_ms);
@@ -145,7 +132,6 @@ impl Election {
             }
             Input::Timeout => self.timeout(now_ms),
         }
-        self.readmit_indispensable(now_ms);
     }
 
     /// The next output.
@@ -156,13 +142,8 @@ impl Election {
     /// When [`Input::Timeout`] is due.
     pub fn poll_timeout(&self) -> Option<i64> {
         match &self.phase {
-            Phase::Looking(looking, _) => {
-                let timers = [
-                    Some(looking.notify_at_ms),
-                    looking.ask_at_ms,
-                    looking.final_at_ms,
-                    self.isolated_at_ms,
-                ];
+            Phase::Looking(looking) => {
+                let timers = [Some(looking.notify_at_ms), looking.ask_at_ms, looking.final_at_ms];
                 timers.into_iter().flatten().min()
             }
             _ => None,
@@ -182,20 +163,10 @@ impl Election {
         self.round
     }
 
-    /// Whether `candidate` could not be followed too often to be voted for in this search.
-    pub fn is_excluded(&self, candidate: ServerId) -> bool {
-        matches!(&self.phase, Phase::Looking(looking, _) if looking.excluded().contains(&candidate))
-    }
-
     /// Whether a leader is chosen, or a quorum has been heard from since the last role ended.
     pub fn reaches_quorum(&self) -> bool {
         matches!(self.phase, Phase::Settled { .. })
-            || self.connectivity.reaches_quorum(self.me, &self.quorums)
-    }
-
-    /// The voters that have reported reaching no quorum, including this server.
-    pub(crate) fn isolated(&self) -> &BTreeSet<ServerId> {
-        self.connectivity.isolated()
+            || self.quorums.is_quorum(|server| server == self.me || self.heard.contains(&server))
     }
 
     /// Whether nothing answers any more at the address of this server.
@@ -221,13 +192,10 @@ impl Election {
         looking.get(&voter).is_some_and(|heard| heard.notification.round > vote.round)
     }
 
-    /// Whether `voter` joins `leader` on that leader's word, without hearing of a quorum of followers.
-    pub(crate) fn joins_without_quorum(&self, voter: ServerId, leader: ServerId) -> bool {
-        // That leader has the voter's earlier vote, or the oracle's grant.
-        let is_one_of_two =
-            self.oracle.is_configured() && self.quorums.committed().is_one_of_two(leader);
-        // An isolated server would never hear from a quorum which server to follow.
-        is_one_of_two || self.isolated().contains(&voter)
+    /// Whether a voter joins `leader` on that leader's word, without hearing of a quorum of followers.
+    /// That leader has the voter's earlier vote, or the oracle's grant.
+    pub(crate) fn joins_without_quorum(&self, leader: ServerId) -> bool {
+        self.oracle.is_configured() && self.quorums.committed().is_one_of_two(leader)
     }
 
     /// The oracle of a two-voter ensemble.
@@ -254,28 +222,25 @@ impl Election {
         }
     }
 
-    fn start(&mut self, now_ms: i64, history_end: Option<HistoryEnd>) {
+    fn start(&mut self, now_ms: i64, part: Part) {
         let buffered = self.buffered(now_ms);
-        // With votes of a quorum at hand, an isolated server would choose a voter that is about to
-        // choose it. They may be older than the fault, so the later check for isolation ignores them.
-        let has_voted = |voter| buffered.contains_key(&voter) && self.is_up(voter);
-        if self.quorums.is_quorum(|voter| voter == self.me || has_voted(voter)) {
-            self.connectivity.set_isolated(self.me, false);
-        }
-        let excluded = self.excluded(now_ms);
+        self.part = part;
         // A peer may have sent the highest possible round. Java's counter wraps, too.
         self.round = self.round.wrapping_add(1);
         self.oracle.saw_other_voter(now_ms);
         self.ask_oracle(now_ms);
-        let mut looking = Looking::new(self.me, history_end, &self.quorums, self.round, excluded);
-        if let Some(candidate) = self.supported {
+        let history_end = match part {
+            Part::Own(history_end) => history_end,
+            Part::Support(_, history_end) => Some(history_end),
+            Part::StandBack => None,
+        };
+        let mut looking = Looking::new(self.me, history_end, &self.quorums, self.round);
+        if let Part::Support(candidate, _) = part {
             looking.support(candidate);
-        } else if self.last_choices.contains(&self.me) {
-            looking.keep_own_history();
         }
         looking.interval_ms = self.settings.notification_interval_min_ms;
         looking.notify_at_ms = now_ms + looking.interval_ms;
-        self.phase = Phase::Looking(Box::new(looking), history_end);
+        self.phase = Phase::Looking(Box::new(looking));
         self.broadcast();
         for (from, notification) in buffered {
             self.process(now_ms, from, notification);
@@ -287,8 +252,6 @@ impl Election {
     /// After an establishment all members report the same peer epoch to looking servers
     /// (`QuorumPeer.updateElectionVote`).
     fn established(&mut self, epoch: crate::Epoch) {
-        self.candidates.reset();
-        self.connectivity.established();
         if let Phase::Settled { vote, .. } = &mut self.phase {
             vote.history_end.peer_epoch = epoch.0.into();
         }
@@ -296,105 +259,23 @@ impl Election {
 
     /// Begins the present search anew.
     fn restart(&mut self, now_ms: i64) {
-        if let Phase::Looking(_, history_end) = &self.phase {
-            let history_end = *history_end;
-            self.start(now_ms, history_end);
+        if let Phase::Looking(_) = self.phase {
+            self.start(now_ms, self.part);
         }
-    }
-
-    fn excluded(&mut self, now_ms: i64) -> BTreeSet<ServerId> {
-        let Settings { failed_attempts_max, excluded_ms, .. } = self.settings;
-        let mut excluded = self.candidates.excluded(now_ms, failed_attempts_max, excluded_ms);
-        excluded.extend(self.connectivity.isolated());
-        excluded.extend(self.last_choices.difference(&self.needed));
-        excluded
-    }
-
-    fn set_last_choices(&mut self, now_ms: i64, servers: BTreeSet<ServerId>) {
-        if servers == self.last_choices {
-            return;
-        }
-        self.last_choices = servers;
-        self.apply_exclusions(now_ms);
-    }
-
-    /// Ranks the candidates anew. That takes a new round only if it can reorder the votes.
-    fn apply_exclusions(&mut self, now_ms: i64) {
-        let excluded = self.excluded(now_ms);
-        if let Phase::Looking(looking, _) = &mut self.phase
-            && !looking.try_exclude(excluded)
-        {
-            self.restart(now_ms);
-        }
-    }
-
-    /// Readmits the excluded candidates that others vote for. Excluding a candidate helps only if
-    /// enough voters do the same. By the second resend of votes they have had time to show it.
-    fn readmit_disputed(&mut self) {
-        let Phase::Looking(looking, _) = &self.phase else { return };
-        if looking.interval_ms > self.settings.notification_interval_min_ms {
-            for candidate in looking.disputed(&self.quorums) {
-                self.candidates.readmit(candidate);
-                self.needed.insert(candidate);
-                self.connectivity.set_isolated(candidate, false);
-            }
-        }
-    }
-
-    /// Readmits the last choices that have a later history, if no quorum can be reached without them.
-    /// They vote for no earlier history, so waiting for more votes would only keep the clients waiting.
-    fn readmit_indispensable(&mut self, now_ms: i64) {
-        let Phase::Looking(looking, _) = &self.phase else { return };
-        let mut ahead = looking.disputed(&self.quorums);
-        ahead.retain(|server| {
-            self.last_choices.contains(server)
-                && !self.needed.contains(server)
-                && looking.is_ahead(*server)
-        });
-        let may_agree = |voter| !ahead.contains(&voter) && !self.down.contains(&voter);
-        if !ahead.is_empty() && !self.quorums.is_quorum(may_agree) {
-            self.needed.extend(ahead);
-            self.restart(now_ms);
-        }
-    }
-
-    fn exclusions_changed(&mut self, now_ms: i64) -> bool {
-        let now = self.excluded(now_ms);
-        matches!(&self.phase, Phase::Looking(looking, _) if *looking.excluded() != now)
     }
 
     fn receive(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
         self.mark_seen(from);
         if from != self.me && self.quorums.is_voter(from) {
-            self.update_connectivity(now_ms, from, &notification);
+            self.heard.insert(from);
+            let health = notification.status.as_ref().and_then(|status| status.health);
+            if health.is_some_and(|health| health.has_given_way) {
+                self.given_way.insert(from);
+            } else {
+                self.given_way.remove(&from);
+            }
         }
         self.process(now_ms, from, notification);
-    }
-
-    /// Notes who is isolated.
-    fn update_connectivity(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
-        let is_isolated = notification.status.as_ref().is_some_and(|status| status.is_isolated);
-        let has_changed = self.connectivity.set_isolated(from, is_isolated);
-        self.connectivity.heard(from);
-        if self.connectivity.reaches_quorum(self.me, &self.quorums)
-            && self.connectivity.set_isolated(self.me, false)
-        {
-            // The votes of the new round tell the others.
-            self.restart(now_ms);
-        } else if has_changed {
-            self.apply_exclusions(now_ms);
-        }
-    }
-
-    /// Returns whether this server has just found itself isolated.
-    fn becomes_isolated(&mut self, now_ms: i64) -> bool {
-        matches!(&self.phase, Phase::Looking(..))
-            && self.isolated_at_ms.take_if(|at_ms| *at_ms <= now_ms).is_some()
-            && matches!(&self.phase, Phase::Looking(looking, _) if looking.may_vote())
-            && !self.connectivity.reaches_quorum(self.me, &self.quorums)
-            // With an oracle, the oracle decides which voter continues alone.
-            && !self.oracle.is_configured()
-            && self.connectivity.set_isolated(self.me, true)
     }
 
     fn process(&mut self, now_ms: i64, from: ServerId, notification: Notification) {
@@ -409,7 +290,7 @@ impl Election {
             // Observers and servers that want to join get an immediate reply and never counted.
             // Their later notifications are replies and get none: two such servers would reply to
             // each other endlessly.
-            Phase::Looking(looking, _) if !voter => {
+            Phase::Looking(looking) if !voter => {
                 if notification.state == ServerState::Looking && looking.may_send_round_to(from) {
                     self.answer(from);
                 }
@@ -429,7 +310,7 @@ impl Election {
                     self.answer(from);
                 }
             }
-            Phase::Looking(looking, _) => {
+            Phase::Looking(looking) => {
                 let lags = notification.round < looking.round();
                 let may_answer = lags && looking.may_send_round_to(from);
                 if notification.state == ServerState::Looking && may_answer {
@@ -452,8 +333,8 @@ impl Election {
     fn count(&mut self, now_ms: i64, from: ServerId, notification: &Notification) {
         let takes_configs = self.settings.takes_configs;
         let leads = notification.state == ServerState::Leading && notification.leader == from;
-        let trusts_leader = leads && self.joins_without_quorum(self.me, from);
-        let Phase::Looking(looking, _) = &mut self.phase else { return };
+        let trusts_leader = leads && self.joins_without_quorum(from);
+        let Phase::Looking(looking) = &mut self.phase else { return };
         if from == self.me {
             return;
         }
@@ -472,12 +353,6 @@ impl Election {
             return;
         };
         self.round = looking.round();
-        if !looking.disputed(&self.quorums).is_empty() {
-            // A resend ends the dispute, and after a long search the next one can be a minute away.
-            let second_resend_ms = self.settings.notification_interval_min_ms.saturating_mul(3);
-            looking.notify_at_ms =
-                looking.notify_at_ms.min(now_ms.saturating_add(second_resend_ms));
-        }
         match step {
             Step::Quiet => {}
             Step::Broadcast => {
@@ -504,7 +379,7 @@ impl Election {
     /// Decides if the present proposal has a quorum and nothing better is to be expected.
     fn decide_if_final(&mut self, now_ms: i64) {
         self.ask_oracle(now_ms);
-        let Phase::Looking(looking, _) = &mut self.phase else { return };
+        let Phase::Looking(looking) = &mut self.phase else { return };
         if !looking.has_quorum(&self.quorums) {
             looking.final_at_ms = None;
             return;
@@ -515,11 +390,8 @@ impl Election {
             looking.ask_at_ms = Some(now_ms + wait_ms / 2);
             now_ms + wait_ms
         });
-        let away = |server: &ServerId| {
-            self.down.contains(server)
-                || self.connectivity.isolated().contains(server)
-                || self.last_choices.contains(server)
-        };
+        let away =
+            |server: &ServerId| self.down.contains(server) || self.given_way.contains(server);
         if now_ms >= final_at_ms || looking.is_unanimous(&self.quorums, away) {
             let vote = looking.proposal;
             self.settle(vote);
@@ -528,7 +400,7 @@ impl Election {
 
     fn settle(&mut self, vote: Vote) {
         // A server that may not vote must not be counted as a follower of any leader.
-        let abstains = matches!(self.phase, Phase::Looking(_, None));
+        let abstains = matches!(self.phase, Phase::Looking(_)) && self.part == Part::Own(None);
         let state = if vote.leader == self.me {
             ServerState::Leading
         } else if self.observes || abstains {
@@ -538,33 +410,17 @@ impl Election {
         };
         self.phase = Phase::Settled { state, vote, looking: BTreeMap::new() };
         self.outputs.push_back(Output::Decided { state, vote });
-        self.connectivity.set_isolated(self.me, false);
-        if state == ServerState::Leading {
-            // Isolated voters do not receive the votes that elected this server.
-            for voter in self.isolated().clone() {
-                self.answer(voter);
-            }
-        }
     }
 
     fn timeout(&mut self, now_ms: i64) {
-        if self.becomes_isolated(now_ms) {
-            return self.restart(now_ms);
-        }
         self.decide_if_final(now_ms);
-        let Phase::Looking(looking, _) = &mut self.phase else { return };
+        let Phase::Looking(looking) = &mut self.phase else { return };
         if looking.ask_at_ms.take_if(|at_ms| *at_ms <= now_ms).is_some() {
             return self.broadcast();
         }
         if now_ms < looking.notify_at_ms {
             return;
         }
-        self.readmit_disputed();
-        if self.exclusions_changed(now_ms) {
-            // Candidates are tried again. That can reorder the votes, which takes a new round.
-            return self.restart(now_ms);
-        }
-        let Phase::Looking(looking, _) = &mut self.phase else { return };
         let Settings { notification_interval_min_ms: shortest, .. } = self.settings;
         let longest = if looking.may_vote() {
             self.settings.notification_interval_max_ms
@@ -610,11 +466,11 @@ impl Election {
     pub(crate) fn notification(&self) -> Option<Notification> {
         let (state, vote) = match &self.phase {
             Phase::Idle(_) => return None,
-            Phase::Looking(looking, _) => (ServerState::Looking, looking.proposal),
+            Phase::Looking(looking) => (ServerState::Looking, looking.proposal),
             Phase::Settled { state, vote, .. } => (*state, *vote),
         };
         let round = match &self.phase {
-            Phase::Looking(looking, _) => looking.round(),
+            Phase::Looking(looking) => looking.round(),
             _ => vote.round,
         };
         Some(Notification {

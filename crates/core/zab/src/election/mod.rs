@@ -15,8 +15,6 @@
 //!
 //! Source: `FastLeaderElection`, `Vote`.
 
-mod candidates;
-mod connectivity;
 mod io;
 mod looking;
 mod machine;

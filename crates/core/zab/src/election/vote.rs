@@ -14,6 +14,13 @@ pub struct HistoryEnd {
     pub zxid: Zxid,
 }
 
+impl HistoryEnd {
+    /// The rank of a history of which only the last record is certain.
+    pub fn of_record(zxid: Zxid) -> Self {
+        HistoryEnd { peer_epoch: zxid.epoch().into(), zxid }
+    }
+}
+
 /// A server's vote for a leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Vote {

@@ -7,7 +7,7 @@ use super::machine::Leader;
 use super::peer::{Identity, Peer};
 
 fn has_access_control(identity: &Identity) -> bool {
-    identity.extension.is_some_and(|extension| extension.has_access_control)
+    identity.extension.is_some()
 }
 
 impl Leader {

@@ -9,8 +9,8 @@ impl Leader {
     /// Sends NEWLEADER and the outstanding proposals, after all that is committed (ZOOKEEPER-3104).
     ///
     /// Java 3.5 to 3.8 fails if a proposal from before NEWLEADER is committed before UPTODATE
-    /// (ZOOKEEPER-4394), so Java gets the proposals second. Either order is safe: the ACK of
-    /// NEWLEADER counts only for what is committed now, and each proposal needs an ACK of its own.
+    /// (ZOOKEEPER-4394), so Java gets the proposals second. An Oxkeeper follower must get them first:
+    /// it may have committed one early, and a snapshot would otherwise replace its log without it.
     pub(super) fn send_newleader(&mut self, now_ms: i64, learner: LearnerId) {
         let config = Some(self.config.clone());
         let newleader = FromLeader::NewLeader { epoch: self.epoch, config };

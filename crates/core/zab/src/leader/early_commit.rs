@@ -11,7 +11,7 @@ use proto::{ServerId, Zxid, planted};
 
 use super::LearnerId;
 use super::machine::Leader;
-use super::peer::{Identity, Peer, Stage};
+use super::peer::{Peer, Stage};
 use crate::history::History;
 use crate::wire::FromLeader;
 
@@ -21,6 +21,7 @@ impl Leader {
         if upto <= self.committed || !self.allows_early_commit() {
             return;
         }
+        assert!(Some(&upto) <= self.acked.get(&self.me), "only what is durable here is announced");
         let is_quorum_with_me = |follower: ServerId| {
             self.quorums.is_quorum(|server| server == self.me || server == follower)
         };
@@ -42,16 +43,13 @@ impl Leader {
         self.announced.values().copied().max().unwrap_or(Zxid::ZERO)
     }
 
-    /// One learner without early commit turns it off for all, or its clients would lag behind the
+    /// One Java learner turns it off for all, or its clients would lag behind the
     /// others by a round trip.
     fn allows_early_commit(&self) -> bool {
-        let is_supported = |identity: Identity| {
-            identity.extension.is_some_and(|extension| extension.supports_early_commit)
-        };
         !self.proposes_config()
             && !self.is_transferring()
             && !self.is_handing_over()
-            && self.identities().all(is_supported)
+            && self.identities().all(|identity| identity.extension.is_some())
     }
 
     /// Synchronizes a learner whose log ends at `last`, once all that it may have applied is committed.

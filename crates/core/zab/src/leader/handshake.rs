@@ -137,15 +137,12 @@ impl Leader {
             heartbeat_timeout_ms,
             ensemble: self.ensemble,
             supports_transfer: true,
-            supports_read_barrier: true,
             upstream: Upstream {
                 logs_session_moves: self.limits.keeps_clients,
                 detection_ms: 0,
                 refuses_on_request: true,
                 has_access_control: true,
             },
-            has_access_control: true,
-            supports_early_commit: true,
             history: peer.join_point,
         });
         let epoch = self.epoch;
@@ -180,8 +177,8 @@ impl Leader {
         if let (Some(current), Some(server)) = (current, voter) {
             let history_end = HistoryEnd { peer_epoch: current.0.into(), zxid: last };
             if history_end > self.own.history_end() {
-                peer.is_passed_over = self.last_choices.contains(&server);
-                if !self.isolated.contains(&server) && !peer.is_passed_over {
+                peer.is_passed_over = self.given_way.contains(&server);
+                if !peer.is_passed_over {
                     return self.end(Ended::FollowerIsAhead(server));
                 }
                 // A quorum without this learner proves that truncating its log loses nothing
@@ -192,24 +189,13 @@ impl Leader {
         self.try_agree(now_ms, history);
     }
 
-    /// Sets the voters that reach no quorum. A later history of theirs does not end this
-    /// leadership.
-    pub(crate) fn set_isolated(&mut self, voters: impl IntoIterator<Item = ServerId>) {
-        self.isolated = voters.into_iter().collect();
+    pub(crate) fn set_given_way(&mut self, voters: BTreeSet<ServerId>) {
+        self.given_way = voters;
     }
 
-    /// None is forgotten before this leader is established. The accusations end with the election, and
-    /// Java or an earlier release never says itself that it has given way.
-    pub(crate) fn set_last_choices(&mut self, voters: BTreeSet<ServerId>) {
-        if self.was_established() {
-            self.last_choices.clear();
-        }
-        self.last_choices.extend(voters);
-    }
-
-    /// Steps down for a last choice with a later history, if no quorum without it has promised long
-    /// after it has. A voter may have failed since the election.
-    pub(super) fn yield_to_last_choice(&mut self, now_ms: i64) {
+    /// Steps down for a voter that stands last and has a later history, if no quorum without it has
+    /// promised long after it has. A voter may have failed since the election.
+    pub(super) fn yield_to_passed_over(&mut self, now_ms: i64) {
         let is_overdue = |peer: &&Peer| {
             peer.is_passed_over && now_ms - peer.last_heard_ms >= self.limits.patience_ms()
         };

@@ -180,7 +180,7 @@ pub enum Closed {
         /// The proposal.
         proposal: Zxid,
     },
-    /// The learner is silent, and the oracle lets this server go on without it.
+    /// The learner is silent.
     #[error("no packet from it within syncLimit")]
     Timeout,
     /// The learner's heartbeats stopped before the epoch was agreed on.
@@ -189,20 +189,12 @@ pub enum Closed {
     /// The limit of concurrent observer syncs is reached; the observer will retry.
     #[error("too many observers are being synchronized")]
     TooManySyncs,
-    /// The learner needs a snapshot, which may be wrong.
-    #[error(
-        "it needs a snapshot, but another voter disputes the digest of this server's tree; start \
-         the other voters, or choose the right tree with `oxkeeper member recover`"
-    )]
-    DisputedTree,
     /// An observer master cannot have one request of an observer refused.
-    #[error(
-        "it has sent a write of a session that has moved, which a Java or older leader would accept"
-    )]
+    #[error("it has sent a write of a session that has moved, which a Java leader would accept")]
     SessionMoved,
     /// The learner would let in those whom users and roles keep out.
     #[error(
-        "access control is enabled, and it is Apache ZooKeeper or an older Oxkeeper, which would let \
+        "access control is enabled, and it is Apache ZooKeeper, which would let \
          everybody in; upgrade it, or run oxkeeper access disable"
     )]
     NoAccessControl,
@@ -225,7 +217,7 @@ pub enum Ended {
     LostQuorum,
     /// A quorum is kept waiting by this leader, or does not hear it.
     #[error("a quorum of voters reports that it makes no progress")]
-    Rejected,
+    Deserted,
     /// The disk here has not written a proposal within syncLimit, and the others can do without it.
     #[error("its disk is full or slow, and has not written {proposal} within syncLimit")]
     SlowDisk {
@@ -241,15 +233,12 @@ pub enum Ended {
     /// A voter that was counted on looks for another leader.
     #[error("server {0} has started a new election")]
     DisloyalVoter(ServerId),
-    /// Outdated votes have elected this server.
+    /// Outdated votes have elected this server, or it was cut off.
     #[error("a quorum already follows server {0}")]
     OtherLeader(ServerId),
     /// This server no longer trusts its history.
     #[error("its data has to be resynchronized from another server")]
     NeedsRepair,
-    /// The next leader assigns the ensemble id without which a voter cannot give way to data.
-    #[error("a server brings data, and the ensemble needs an id before it can give way")]
-    NeedsEnsembleId,
     /// The counter of the epoch is used up.
     #[error("zxid lower 32 bits have rolled over, forcing re-election")]
     ZxidRollover,

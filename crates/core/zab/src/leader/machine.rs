@@ -9,7 +9,6 @@ use super::Closed;
 use super::coalesce::coalesce_acks;
 use super::peer::{Identity, Peer, Stage};
 use super::read_barrier::ReadBarrier;
-use super::snapshots::Doubts;
 use super::transfer::Handoff;
 use super::{Ended, Input, Item, LearnerId, Output};
 use crate::disk::{DiskCommand, Durable};
@@ -45,19 +44,15 @@ pub struct Leader {
     pub(super) peers: BTreeMap<LearnerId, Peer>,
     /// Voters that began looking during this leadership, with the epoch of their history.
     pub(super) looking_voters: BTreeMap<ServerId, i64>,
-    /// Voters that cannot lead because they reach no quorum. A later history of theirs is
-    /// truncated.
-    pub(super) isolated: BTreeSet<ServerId>,
-    /// Voters that have given way. They are treated as the isolated ones, and are the last choice
-    /// for a transfer.
-    pub(super) last_choices: BTreeSet<ServerId>,
+    /// The voters that stand last. A later history of theirs does not end this leadership at once.
+    pub(super) given_way: BTreeSet<ServerId>,
     /// This server's ensemble id; once the epoch is promised, the id announced to learners.
     pub(super) ensemble: Option<EnsembleId>,
     /// The id for an ensemble that has none yet.
     pub(super) new_ensemble_id: u64,
-    pub(super) doubts: Doubts,
-    /// The voters that were last synchronized by snapshot, and have not reported themselves as a copy yet.
-    pub(super) unreported_copies: BTreeSet<ServerId>,
+    pub(super) is_disputed: bool,
+    /// The last contact with a quorum, once the heartbeats of too many followers have stopped.
+    pub(super) out_of_contact_since_ms: Option<i64>,
     pub(super) heartbeat: Option<HeartbeatTimer>,
     /// Whether the own current epoch is durable.
     pub(super) own_epoch_durable: bool,
@@ -169,12 +164,11 @@ impl Leader {
             epoch: Epoch::ZERO,
             peers: BTreeMap::new(),
             looking_voters: BTreeMap::new(),
-            isolated: BTreeSet::new(),
-            last_choices: BTreeSet::new(),
+            given_way: BTreeSet::new(),
             ensemble: None,
             new_ensemble_id: 0,
-            doubts: Doubts::default(),
-            unreported_copies: BTreeSet::new(),
+            is_disputed: false,
+            out_of_contact_since_ms: None,
             heartbeat: HeartbeatTimer::start(now_ms, limits.heartbeat_timeout_ms),
             own_epoch_durable: false,
             own_unacked: Unacked::default(),

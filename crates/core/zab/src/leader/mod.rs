@@ -32,5 +32,4 @@ mod view;
 
 pub use io::{Closed, Ended, Input, Item, LearnerId, Output};
 pub use machine::Leader;
-pub(crate) use snapshots::Doubts;
 pub use view::LearnerView;

@@ -21,7 +21,7 @@ pub(super) struct Peer {
     pub(super) detector: Option<FailureDetector>,
     /// Whether the learner has looked for a leader since its last packet.
     pub(super) is_looking: bool,
-    /// Whether the learner has a later history than this leader, but is a last choice.
+    /// Whether the learner has a later history than this leader, but stands last.
     pub(super) is_passed_over: bool,
     /// Where the learner's history would be continued, if it can check that.
     pub(super) join_point: Option<Fingerprint>,

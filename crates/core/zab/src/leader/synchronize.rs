@@ -22,14 +22,7 @@ impl Leader {
     ) {
         let Some(peer) = self.peers.get(&learner) else { return };
         let end = self.committed;
-        let Some(mut plan) = self.plan(peer, last, history) else {
-            // Until the establishment the learner stays, so that other voters find this leader.
-            // Otherwise it would elect each of them in turn, and none would get a quorum.
-            if self.phase == Phase::Broadcasting {
-                self.close(learner, Closed::DisputedTree);
-            }
-            return;
-        };
+        let mut plan = SyncPlan::choose(last, end, history, self.snapshot_use(peer, last));
         planted!(NoContiguityCheck => if let SyncPlan::Diff { after } = &mut plan {
             *after = (*after).max(self.own.last.min(end));
         });
@@ -46,11 +39,6 @@ impl Leader {
         // since lost its disk and connects as an observer.
         if let Some(identity) = peer.identity {
             self.acked.remove(&identity.server);
-            if plan.copies_tree() && self.quorums.is_voter(identity.server) {
-                self.unreported_copies.insert(identity.server);
-            } else {
-                self.unreported_copies.remove(&identity.server);
-            }
         }
         for item in plan.items(end) {
             self.send(learner, item);
@@ -122,9 +110,6 @@ impl Leader {
         self.apply();
         for learner in self.learners(|peer| peer.stage == Stage::Synchronized) {
             self.send_uptodate(learner);
-        }
-        for learner in self.learners(|peer| matches!(peer.stage, Stage::Promised { .. })) {
-            self.close(learner, Closed::DisputedTree);
         }
     }
 

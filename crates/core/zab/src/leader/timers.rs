@@ -46,9 +46,12 @@ impl Leader {
         for learner in self.learners(|peer| has_promised(peer) && peer.is_silent()) {
             self.close(learner, Closed::HeartbeatTimeout);
         }
-        self.yield_to_last_choice(now_ms);
-        if self.has_silent_learner() {
+        self.yield_to_passed_over(now_ms);
+        if self.phase == Phase::Broadcasting && !self.is_quorum_with_me(|_, it| !it.is_silent()) {
+            self.out_of_contact_since_ms.get_or_insert(now_ms - self.limits.heartbeat_timeout_ms);
             self.end_if_quorum_lost(now_ms);
+        } else {
+            self.out_of_contact_since_ms = None;
         }
         let listens = |peer: &Peer| peer.stage == Stage::Serving && peer.detector.is_some();
         for learner in self.learners(listens) {
@@ -69,16 +72,9 @@ impl Leader {
         }
     }
 
-    /// Whether the followers whose heartbeats have stopped are a quorum by themselves.
-    pub(crate) fn has_silent_quorum(&self) -> bool {
-        self.quorums.is_quorum(|server| {
-            self.peers.values().any(|peer| peer.counted_as() == Some(server) && peer.is_silent())
-        })
-    }
-
-    /// Whether the heartbeats of a learner have stopped.
-    pub(crate) fn has_silent_learner(&self) -> bool {
-        self.peers.values().any(Peer::is_silent)
+    /// See [`crate::member::Member::out_of_contact_since_ms`].
+    pub(crate) fn out_of_contact_since_ms(&self) -> Option<i64> {
+        self.out_of_contact_since_ms
     }
 
     /// A transfer to a learner made progress, which extends its timeout and that of the phase.
@@ -93,19 +89,29 @@ impl Leader {
     }
 
     /// Steps down without a quorum: no election can succeed while this server claims to lead.
+    ///
+    /// Lost heartbeats are no reason, because the followers may reach no other leader either. Only an
+    /// oracle lets one of them succeed alone.
     pub(super) fn end_if_quorum_lost(&mut self, now_ms: i64) {
+        let counts = |peer: &Peer| {
+            self.is_within_limit(now_ms, peer) && !(self.has_oracle() && peer.is_silent())
+        };
         if self.phase == Phase::Broadcasting
             && !self.is_handing_over()
-            && !self.is_quorum_with_me(|_, peer| self.is_alive(now_ms, peer))
+            && !self.is_quorum_with_me(|_, peer| counts(peer))
             && !self.waits_for_oracle(now_ms)
         {
             self.end(Ended::LostQuorum);
         }
     }
 
+    pub(super) fn is_alive(&self, now_ms: i64, peer: &Peer) -> bool {
+        self.is_within_limit(now_ms, peer) && !peer.is_silent()
+    }
+
     /// Whether a learner has sent something within its timeout, which is longer during
     /// synchronization.
-    pub(super) fn is_alive(&self, now_ms: i64, peer: &Peer) -> bool {
+    fn is_within_limit(&self, now_ms: i64, peer: &Peer) -> bool {
         let timeout_ms = match peer.stage {
             // Its connection may have ended without a TCP reset, which a PING would have shown by
             // now.
@@ -113,7 +119,7 @@ impl Leader {
             Stage::Serving => self.limits.sync_ms(),
             _ => self.limits.init_ms() + self.limits.sync_ms(),
         };
-        now_ms - peer.last_heard_ms <= timeout_ms && !peer.is_silent()
+        now_ms - peer.last_heard_ms <= timeout_ms
     }
 
     /// A proposal that the local disk has not written within syncLimit, if it is committed or the
@@ -139,6 +145,11 @@ impl Leader {
             .collect();
         for (learner, proposal) in slow {
             self.close(learner, Closed::TooSlow { proposal });
+        }
+        let is_gone =
+            |peer: &Peer| peer.stage == Stage::Serving && now_ms - peer.last_heard_ms > timeout_ms;
+        for learner in self.learners(is_gone) {
+            self.close(learner, Closed::Timeout);
         }
     }
 

@@ -78,7 +78,7 @@ impl Leader {
         }
         let candidates = self.lags().filter(|(voter, _)| self.check_target(now_ms, *voter).is_ok());
         // As in an election, the highest id wins a tie.
-        let rank = |(voter, lag): &(ServerId, i64)| (!self.last_choices.contains(voter), -lag);
+        let rank = |(voter, lag): &(ServerId, i64)| (!self.given_way.contains(voter), -lag);
         let best = || candidates.max_by_key(rank).map(|(voter, _)| voter);
         let successor = target.or_else(best).filter(|_| self.is_quorum_of(&prepared, is_leaving));
         let successor = successor.ok_or(TransferError::NoQuorum)?;

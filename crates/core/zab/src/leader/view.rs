@@ -16,7 +16,7 @@ pub struct LearnerView {
     pub server: ServerId,
     /// Whether the learner came as a follower.
     pub is_follower: bool,
-    /// Whether the learner serves clients.
+    /// Whether the learner serves clients, and its heartbeats arrive.
     pub is_synced: bool,
 }
 
@@ -39,7 +39,7 @@ impl Leader {
                 learner: *learner,
                 server: identity.server,
                 is_follower: identity.follower,
-                is_synced: peer.stage == Stage::Serving,
+                is_synced: peer.stage == Stage::Serving && !peer.is_silent(),
             })
         })
     }

@@ -140,26 +140,18 @@ pub enum Ended {
     /// The leader was silent for too long.
     #[error("the leader was silent for too long; check the network, syncLimit and initLimit")]
     Timeout,
-    /// The leader's heartbeats have stopped.
+    /// Heartbeats have stopped in either direction, and a successor is possible.
     #[error(
-        "no heartbeat from the leader within oxkeeper.heartbeatTimeoutMs; check its host and the \
-         network, or raise that setting for slow links"
+        "no heartbeat from the leader within oxkeeper.heartbeatTimeoutMs, or none to it; check its \
+         host and the network, or raise that setting for slow links"
     )]
     HeartbeatTimeout,
-    /// The leader's heartbeats arrive, but nothing passes the other way.
-    #[error(
-        "nothing from this server reaches the leader; check the network towards it, also its MTU"
-    )]
-    Unheard,
     /// A quorum is kept waiting by the leader.
     #[error(
         "a quorum of voters waits for the leader, which makes no progress; check its disk, its \
          quorum port and the MTU of its links"
     )]
     LeaderStalled,
-    /// The leader reports that it reaches no quorum.
-    #[error("the leader does not reach a quorum")]
-    LeaderIsolated,
     /// Going on would discard this transaction, which is known as committed.
     #[error("the leader's history lacks the committed transaction {0}")]
     LeaderLacks(Zxid),
@@ -190,7 +182,7 @@ pub enum Ended {
     Reconfigured,
     /// The leader would let in those whom users and roles keep out.
     #[error(
-        "access control is enabled, and the leader is Apache ZooKeeper or an older Oxkeeper, which \
+        "access control is enabled, and the leader is Apache ZooKeeper, which \
          lets everybody in; stop or upgrade it"
     )]
     NoAccessControl,

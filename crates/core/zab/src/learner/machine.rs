@@ -9,7 +9,7 @@ use super::progress::Wait;
 use super::transfer::TransferStep;
 use super::{Ended, Input, Kind, Output};
 use crate::disk::{DiskCommand, Durable};
-use crate::heartbeat::{FailureDetector, HeartbeatTimer, LINK_TEST_BEATS};
+use crate::heartbeat::{FailureDetector, HeartbeatTimer};
 use crate::history::{Fingerprint, Position};
 use crate::integrity::EnsembleId;
 use crate::unacked::Unacked;
@@ -127,8 +127,6 @@ struct Heartbeats {
     leader: FailureDetector,
     /// For how long the leader has been saying that it does not hear this server.
     unheard_ms: Option<i64>,
-    /// See [`Learner::test_link`].
-    has_tested_link: bool,
 }
 
 impl Learner {
@@ -200,10 +198,7 @@ impl Learner {
             heartbeat_timeout_ms,
             ensemble,
             supports_transfer: true,
-            supports_read_barrier: true,
             upstream: Upstream::default(),
-            has_access_control: true,
-            supports_early_commit: true,
             history: Some(Fingerprint { zxid: self.received, ..Fingerprint::default() }),
         });
         self
@@ -332,6 +327,18 @@ impl Learner {
         self.last_packet_ms.saturating_sub(self.upstream.detection_ms)
     }
 
+    /// The last contact with the leader, once heartbeats have stopped in either direction.
+    pub(crate) fn out_of_contact_since_ms(&self) -> Option<i64> {
+        let Heartbeats { leader, unheard_ms, .. } = self.heartbeats?;
+        match unheard_ms {
+            // The leader has said so only after a timeout of its own.
+            Some(ms) if ms > leader.timeout_ms() => {
+                Some(self.last_packet_ms - ms - leader.timeout_ms())
+            }
+            _ => leader.is_silent().then_some(self.last_packet_ms),
+        }
+    }
+
     /// How long the oldest transaction that is not durable has waited for the disk, ms.
     pub(crate) fn disk_lag_ms(&self, now_ms: i64) -> i64 {
         self.unwritten.lag_ms(now_ms)
@@ -366,26 +373,7 @@ impl Learner {
             leader.interval_ended(interval_ms);
         }
         *unheard_ms = unheard_ms.map(|ms| ms + interval_ms);
-        if leader.is_silent() {
-            self.end(Ended::HeartbeatTimeout)
-        } else if *unheard_ms > Some(leader.timeout_ms()) {
-            self.end(Ended::Unheard)
-        } else {
-            self.send_packet(FromLearner::Heartbeat)
-        }
-    }
-
-    /// Sends the leader more than fits into one IP packet, once for each connection. If the link drops
-    /// large packets, the leader hears this server no more.
-    pub(crate) fn test_link(&mut self) {
-        if self.serves()
-            && let Some(heartbeats) = &mut self.heartbeats
-            && !std::mem::replace(&mut heartbeats.has_tested_link, true)
-        {
-            for _ in 0..LINK_TEST_BEATS {
-                self.send_packet(FromLearner::Heartbeat);
-            }
-        }
+        self.send_packet(FromLearner::Heartbeat);
     }
 
     /// When the leader is given up, by initLimit or syncLimit.
@@ -472,7 +460,7 @@ impl Learner {
             return Err(PeerMisbehaved::OtherEnsemble { theirs, ours });
         }
         self.leaders_ensemble = leader.ensemble;
-        self.has_read_barriers = leader.supports_read_barrier;
+        self.has_read_barriers = true;
         self.upstream = leader.upstream;
         if leader.supports_transfer {
             self.transfer = TransferStep::None;
@@ -480,12 +468,7 @@ impl Learner {
         let timeout_ms = own.heartbeat_timeout_ms;
         self.heartbeats = HeartbeatTimer::start(self.last_heard_ms, timeout_ms)
             .zip(FailureDetector::negotiate(timeout_ms, leader.heartbeat_timeout_ms))
-            .map(|(timer, leader)| Heartbeats {
-                timer,
-                leader,
-                unheard_ms: None,
-                has_tested_link: false,
-            });
+            .map(|(timer, leader)| Heartbeats { timer, leader, unheard_ms: None });
         Ok(())
     }
 
@@ -573,6 +556,8 @@ impl Learner {
     pub(super) fn commit_early(&mut self) {
         let logged_by_both = self.logged_by_leader.min(self.durable);
         if logged_by_both > self.committed {
+            let is_acked = self.to_ack.front().is_none_or(|waiting| *waiting > logged_by_both);
+            assert!(is_acked, "a transaction is acknowledged before it is committed early");
             self.committed = logged_by_both;
             self.apply();
         }

@@ -42,15 +42,13 @@ impl Wait {
 }
 
 impl Learner {
-    /// How long the leader has made no progress that this follower waits for, ms.
-    pub(crate) fn waited_ms(&self) -> i64 {
-        self.wait.waited_ms
-    }
-
-    /// Whether it has waited for its synchronization for most of `initLimit`, which can be shorter than
-    /// the time after which a leader is accused.
+    /// Whether the leader has made no progress for too long. A short `initLimit` would end the attempt
+    /// to join before this follower has complained.
     pub(crate) fn has_waited_in_vain(&self) -> bool {
-        !self.was_established() && self.wait.waited_ms > self.limits.init_ms() / 2
+        let patience_ms = self.limits.patience_ms();
+        let limit_ms =
+            if self.serves() { patience_ms } else { patience_ms.min(self.limits.init_ms() / 2) };
+        self.limits.detects_stalls() && self.wait.waited_ms >= limit_ms.max(1)
     }
 
     /// Counts an interval of this server's timer.
@@ -136,12 +134,12 @@ mod tests {
             learner.handle(now_ms, Input::Packet(FromLeader::Ping { zxid }));
             learner.count_wait(140);
         }
-        assert_eq!(learner.waited_ms(), 0);
+        assert_eq!(learner.wait.waited_ms, 0);
         for now_ms in [420, 5000, 5000] {
             learner.handle(now_ms, Input::Packet(FromLeader::Uncommitted));
         }
-        assert_eq!(learner.waited_ms(), 280);
+        assert_eq!(learner.wait.waited_ms, 280);
         learner.handle(5000, Input::Packet(FromLeader::Commit { zxid }));
-        assert_eq!(learner.waited_ms(), 0);
+        assert_eq!(learner.wait.waited_ms, 0);
     }
 }

@@ -4,7 +4,7 @@ use membership::Configuration;
 use proto::ServerId;
 
 use super::machine::{Member, Role};
-use crate::wire::Notification;
+use super::voters::Report;
 use crate::{ServerState, learner};
 
 /// A leader that this server has left because it lacks access control.
@@ -48,17 +48,13 @@ impl Member {
 
     /// Whether to ignore a server because it lacks access control. An established leader is
     /// followed once in a while all the same: it may know that access control was disabled.
-    pub(super) fn is_barred(
-        &self,
-        now_ms: i64,
-        from: ServerId,
-        notification: &Notification,
-    ) -> bool {
-        let was_left =
-            self.left_leader.is_some_and(|left| left.leader == from && now_ms < left.until_ms);
+    pub(super) fn is_barred(&self, from: ServerId, report: &Report) -> bool {
+        let was_left = self
+            .left_leader
+            .is_some_and(|left| left.leader == from && report.at_ms < left.until_ms);
         self.needs_access_control
-            && (notification.state == ServerState::Looking || was_left)
-            && !notification.status.as_ref().is_some_and(|status| status.has_access_control)
+            && (report.state == ServerState::Looking || was_left)
+            && report.status.is_none()
     }
 
     /// Leaves a leader without access control, for long enough that it loses its quorum if the

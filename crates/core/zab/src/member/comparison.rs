@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use proto::{ServerId, Zxid};
 
 use super::Digests;
-use super::voter_status::{Present, Report};
+use super::voters::{Report, Voters};
 use crate::integrity::{EnsembleId, Integrity};
 
 /// How this server's digest relates to another one at a zxid.
@@ -34,7 +34,8 @@ pub(super) struct Comparison {
 }
 
 impl Comparison {
-    pub(super) fn of(own: &Digests, ensemble: Option<EnsembleId>, present: &Present<'_>) -> Self {
+    pub(super) fn of(own: &Digests, present: &Voters<'_>) -> Self {
+        let ensemble = present.own.ensemble();
         let status_of = |server| present.get(server)?.status.as_ref();
         let digest_of = |server, zxid| {
             let status = status_of(server).filter(|status| {
@@ -55,13 +56,13 @@ impl Comparison {
                     digest_of(voter, zxid) == Some(digest)
                         && present.get(voter).and_then(Report::copy_of).is_none_or(differs)
                 };
-                if report.copy_of().is_none() && present.is_quorum_of(is_witness) {
+                if report.copy_of().is_none() && present.quorums.committed().is_quorum(is_witness) {
                     quorum.get_or_insert(Match::at(zxid, own, digest));
                 }
             }
         }
         let is_mismatch_common = servers.values().all(|found| matches!(found, Match::Same(_)))
-            && present.is_quorum_of(|voter| status_of(voter).is_some_and(|it| it.digest_differs));
+            && present.is_quorum(|it| it.status.as_ref().is_some_and(|it| it.digest_differs));
         Comparison { quorum, servers, is_mismatch_common }
     }
 
@@ -84,13 +85,13 @@ mod tests {
 
     use super::*;
     use crate::ServerState;
-    use crate::member::voter_status::VoterReports;
+    use crate::member::voters::Reports;
     use crate::wire::Status;
 
     fn report(zxid: i64, digest: i64, digest_differs: bool) -> Report {
         let digests = vec![(Zxid(zxid), digest)];
         let status = Status { digests, digest_differs, ..Status::default() };
-        Report { state: ServerState::Following, vote: None, status: Some(status) }
+        Report { at_ms: 0, state: ServerState::Following, vote: None, status: Some(status) }
     }
 
     #[test]
@@ -98,14 +99,14 @@ mod tests {
         let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
         let own = report(9, 100, true);
         let digests = Digests { recent: vec![(Zxid(9), 100)], ..Digests::default() };
-        let is_common = |peers: &VoterReports| {
-            let present = peers.present(0, &quorums, ServerId(1), &own);
-            Comparison::of(&digests, None, &present).is_mismatch_common
+        let is_common = |peers: &Reports| {
+            let present = peers.voters(&quorums, ServerId(1), &own);
+            Comparison::of(&digests, &present).is_mismatch_common
         };
-        let mut peers = VoterReports::default();
-        peers.record(0, ServerId(2), report(5, 50, true));
+        let mut peers = Reports::default();
+        peers.record(ServerId(2), report(5, 50, true));
         assert!(is_common(&peers));
-        peers.record(0, ServerId(3), report(9, 101, false));
+        peers.record(ServerId(3), report(9, 101, false));
         assert!(!is_common(&peers));
     }
 }

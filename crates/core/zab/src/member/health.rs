@@ -1,90 +1,56 @@
-//! A server that has work and makes no progress gives way, and is the last choice in elections for a
-//! while (`docs/reference/ensembles.md#sick-servers`).
+//! A role ends early only where a successor is possible (`docs/reference/ensembles.md#sick-servers`).
 //!
-//! A follower that is kept waiting accuses its leader, and tells the other voters. A leader that a
-//! quorum accuses is left. A starved server gives way by itself, if a quorum without it is well.
-//!
-//! Invariant: a role is given up here only when a quorum of the other voters has answered, so a
-//! successor can be elected.
+//! A follower that waits for its leader in vain tells the other voters. Once a quorum waits, each of
+//! them leaves, and the leader gives way: it still votes, but stands last for a while. A starved
+//! leader hands over, if a quorum without it is well.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use proto::ServerId;
 
 use super::machine::{Member, Role};
 use super::pauses::Pauses;
+use super::rules;
+use super::voters::Report;
 use super::{Notice, Output, Sickness};
 use crate::heartbeat::HeartbeatTimer;
 use crate::history::History;
-use crate::wire::{Health, Notification};
+use crate::wire::Health;
 use crate::{Limits, ServerState, election, leader, learner};
 
-/// How long a server that has given way is the last choice. No starved leader hands over meanwhile.
+/// How long a server that has given way stands last. Meanwhile no other leader is left for being
+/// slow, because all may be that slow.
 pub const HOLD_DOWN_MS: i64 = 30_000;
-/// The patience is doubled at most this many times.
-const DOUBLINGS_MAX: u32 = 8;
 
-/// What a member knows of its own health and that of the other voters.
+/// What a member knows of its own health.
 #[derive(Debug, Clone)]
 pub(super) struct HealthMonitor {
-    timeout_ms: i64,
-    base_patience_ms: i64,
-    /// `None` if stall detection is off.
+    limits: Limits,
+    /// `None` if heartbeats are off.
     timer: Option<HeartbeatTimer>,
     pauses: Pauses,
     /// Until when this server's pauses are taken for an overload of all. The reports of such an
     /// overload end one by one, and the last server to recover is no outlier.
     shared_pauses_until_ms: i64,
-    reports: BTreeMap<ServerId, HealthReport>,
-    /// The leader that this server accuses between two roles.
-    lost_leader: Option<ServerId>,
-    deaf_leader: Option<DeafLeader>,
+    /// The leader for which this server waits in vain, or did until its last role ended.
+    waits_for: Option<ServerId>,
+    given_way_until_ms: Option<i64>,
     /// What the other voters were last told.
     announced: Health,
-    /// How many leaders in a row this server has left for a stall. All may be that slow, so each
-    /// gets twice the time of the one before.
-    doublings: u32,
-    doubled_ms: i64,
-    last_choice_until_ms: Option<i64>,
     next_transfer_ms: i64,
-    is_shedding: bool,
-}
-
-/// A leader that has not heard this server, or has not answered its attempt to join. That is reported for
-/// a while, because large packets can block the link of one follower after the other, and each connects
-/// again meanwhile.
-#[derive(Debug, Clone, Copy)]
-struct DeafLeader {
-    server: ServerId,
-    until_ms: i64,
-    /// Whether a quorum has rejected it. If it is elected again all the same, it gets a new chance.
-    was_rejected: bool,
-}
-
-#[derive(Debug, Clone, Copy)]
-struct HealthReport {
-    health: Health,
-    at_ms: i64,
 }
 
 impl HealthMonitor {
-    pub(super) fn new(limits: &Limits) -> Self {
-        let timeout_ms = limits.heartbeat_timeout_ms;
+    pub(super) fn new(limits: Limits) -> Self {
         HealthMonitor {
-            timeout_ms,
-            base_patience_ms: limits.patience_ms(),
-            timer: HeartbeatTimer::start(0, timeout_ms).filter(|_| limits.detects_stalls()),
-            pauses: Pauses::new(timeout_ms),
+            limits,
+            timer: HeartbeatTimer::start(0, limits.heartbeat_timeout_ms),
+            pauses: Pauses::new(limits.heartbeat_timeout_ms),
             shared_pauses_until_ms: i64::MIN,
-            reports: BTreeMap::new(),
-            lost_leader: None,
-            deaf_leader: None,
+            waits_for: None,
+            given_way_until_ms: None,
             announced: Health::default(),
-            doublings: 0,
-            doubled_ms: 0,
-            last_choice_until_ms: None,
             next_transfer_ms: i64::MIN,
-            is_shedding: false,
         }
     }
 
@@ -92,40 +58,43 @@ impl HealthMonitor {
         self.timer.map(|timer| timer.due_ms())
     }
 
-    fn is_enabled(&self) -> bool {
-        self.timer.is_some()
+    pub(super) fn paused(&mut self, now_ms: i64, paused_ms: i64) {
+        self.pauses.record(now_ms, paused_ms);
     }
 
-    fn patience_ms(&self) -> i64 {
-        self.base_patience_ms.saturating_mul(1 << self.doublings)
-    }
-
-    /// The reports that are at most `age_ms` old.
-    fn recent(&self, now_ms: i64, age_ms: i64) -> impl Iterator<Item = (ServerId, Health)> {
-        let reports = self.reports.iter().filter(move |(_, it)| now_ms - it.at_ms <= age_ms);
-        reports.map(|(server, report)| (*server, report.health))
+    pub(super) fn note_pauses_elsewhere(&mut self, report: &Report) {
+        if report.health().has_pauses {
+            self.shared_pauses_until_ms = report.at_ms.saturating_add(self.limits.patience_ms());
+        }
     }
 }
 
 impl Member {
     /// Whether this server has lately given way.
-    pub fn is_last_choice(&self) -> bool {
-        self.health.last_choice_until_ms.is_some()
+    pub fn has_given_way(&self) -> bool {
+        self.health.given_way_until_ms.is_some()
     }
 
-    /// Whether this server's process stands still so often that it would give way.
+    /// Whether this server's process stands still for over a third of the time.
     pub fn is_starved(&self) -> bool {
         self.health.pauses.is_starved()
     }
 
+    /// The last contact with a quorum, if this server has a role and has lost that contact.
+    pub fn out_of_contact_since_ms(&self) -> Option<i64> {
+        match &self.role {
+            Role::Leading(leader) => leader.out_of_contact_since_ms(),
+            Role::Learning { learner, .. } => learner.out_of_contact_since_ms(),
+            Role::Draining | Role::Looking => None,
+        }
+    }
+
     /// What this server tells the other voters.
     pub(super) fn own_health(&self) -> Option<Health> {
-        // Only a server that can vote for a successor complains.
-        let may_complain = self.is_trusted() && self.quorums.is_voter(self.me);
-        self.health.is_enabled().then(|| Health {
-            accused: self.accused().filter(|_| may_complain),
-            unheard_by: self.health.deaf_leader.map(|deaf| deaf.server).filter(|_| may_complain),
-            is_last_choice: self.is_last_choice(),
+        self.health.timer.is_some().then(|| Health {
+            // Only a server that can vote for a successor complains.
+            waits_for: self.health.waits_for.filter(|_| self.is_trusted()),
+            has_given_way: self.has_given_way(),
             has_pauses: self.health.pauses.are_noticeable(),
             serves: self.serves(),
         })
@@ -136,170 +105,100 @@ impl Member {
             || self.learner().is_some_and(|(learner, _)| learner.serves())
     }
 
-    fn accused(&self) -> Option<ServerId> {
-        match self.learner() {
-            Some((learner, leader)) => {
-                (learner.waited_ms() >= self.health.patience_ms()).then_some(leader)
-            }
-            None => self.health.lost_leader,
-        }
+    pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
+        let voters = self.reports.voters(&self.quorums, self.me, own);
+        // A complaint is repeated five times in that time.
+        rules::is_deserted(&voters, leader, self.settings.limits.heartbeat_timeout_ms / 2)
     }
 
-    /// Whether a quorum waits for `server` now: it accuses that server, or has not been heard by it
-    /// and does not serve again yet.
-    pub(super) fn is_rejected(&self, now_ms: i64, server: ServerId) -> bool {
-        self.quorum_reports(now_ms, |health| health.accused == Some(server))
-            || self.quorum_reports(now_ms, |health| {
-                health.unheard_by == Some(server) && !health.serves
-            })
-    }
-
-    fn quorum_reports(&self, now_ms: i64, complaint: impl Fn(&Health) -> bool) -> bool {
-        let Some(own) = self.own_health() else { return false };
-        // Complaints are repeated five times in that time.
-        let current =
-            || self.health.recent(now_ms, self.health.timeout_ms / 2).chain([(self.me, own)]);
-        self.quorums.is_quorum(|voter| {
-            current().any(|(server, health)| server == voter && complaint(&health))
-        })
-    }
-
-    /// If a quorum has lately not been heard by the leader, its links may drop large packets, or may
-    /// have healed. A test blocks all bad links at the same time, and so ends the leader's role.
-    fn test_link_to_deaf_leader(&mut self, now_ms: i64) {
-        let Some(DeafLeader { server, .. }) = self.health.deaf_leader else { return };
-        if self.quorum_reports(now_ms, |health| health.unheard_by == Some(server))
-            && let Role::Learning { learner, .. } = &mut self.role
-        {
-            learner.test_link();
-        }
-    }
-
-    pub(super) fn paused(&mut self, now_ms: i64, paused_ms: i64) {
-        self.health.pauses.record(now_ms, paused_ms);
-    }
-
-    /// Takes the health from a voter's notification.
-    pub(super) fn record_health(
-        &mut self,
-        now_ms: i64,
-        from: ServerId,
-        notification: &Notification,
-        history: &dyn History,
-    ) {
-        if !self.health.is_enabled() {
-            return;
-        }
-        match notification.status.as_ref().and_then(|status| status.health) {
-            Some(mut health) => {
-                // It has found nobody better, and votes for the accused again.
-                let is_looking = notification.state == ServerState::Looking;
-                for named in [&mut health.accused, &mut health.unheard_by] {
-                    named.take_if(|server| is_looking && *server == notification.leader);
-                }
-                if notification.state == ServerState::Following {
-                    self.second_accusation(now_ms, health.accused);
-                }
-                if health.has_pauses {
-                    self.health.shared_pauses_until_ms =
-                        now_ms.saturating_add(self.health.base_patience_ms);
-                }
-                self.health.reports.insert(from, HealthReport { health, at_ms: now_ms });
-            }
-            None => _ = self.health.reports.remove(&from),
-        }
-        self.review_health(now_ms, history);
-    }
-
-    /// A voter that finds no leader to follow waits in vain too, so it agrees with a follower's
-    /// accusation.
-    fn second_accusation(&mut self, now_ms: i64, accused: Option<ServerId>) {
-        if matches!(self.role, Role::Looking)
-            && now_ms - self.role_began_ms >= self.health.timeout_ms
-            && accused.is_some_and(|accused| accused != self.me)
-        {
-            self.health.lost_leader = accused;
-        }
+    /// The other voters that have lately given way.
+    pub(super) fn given_way(&self, now_ms: i64) -> BTreeSet<ServerId> {
+        let has_given_way = |report: &Report| {
+            report.health().has_given_way && now_ms - report.at_ms <= HOLD_DOWN_MS
+        };
+        self.reports.all().filter(|(_, it)| has_given_way(it)).map(|(voter, _)| voter).collect()
     }
 
     /// The timer, which runs during a role.
     pub(super) fn check_health(&mut self, now_ms: i64, history: &dyn History) {
         let ended = self.health.timer.as_mut().and_then(|timer| timer.expire(now_ms));
         let Some(interval_ms) = ended else { return };
-        if let Role::Learning { learner, .. } = &mut self.role {
+        if let Role::Learning { learner, .. } = &mut self.role
+            && self.settings.limits.detects_stalls()
+        {
             learner.count_wait(interval_ms);
         }
-        if self.serves() && now_ms - self.health.doubled_ms > HOLD_DOWN_MS {
-            self.health.doublings = 0;
-        }
-        let is_starved_voter = self.is_starved() && self.quorums.is_voter(self.me);
-        let complains =
-            self.own_health().is_some_and(|own| own.accused.or(own.unheard_by).is_some());
-        // Its voters may have elected another leader, and say so only when they are asked.
-        let awaits_followers = self.leader().is_some()
-            && !self.serves()
-            && now_ms - self.role_began_ms >= self.health.base_patience_ms;
-        if complains || is_starved_voter || awaits_followers {
+        self.review_health(now_ms, history);
+        let depends_on_others = match &self.role {
+            // Its voters may have elected another leader, and say so only when they are asked.
+            Role::Leading(leader) => {
+                let is_late = now_ms - self.role_began_ms >= self.settings.limits.patience_ms();
+                leader.out_of_contact_since_ms().is_some()
+                    || (is_late && !leader.was_established())
+                    || self.is_starved()
+            }
+            Role::Learning { .. } => self.health.waits_for.is_some(),
+            Role::Draining | Role::Looking => false,
+        };
+        if depends_on_others {
             self.send_status_to_voters(true, history);
         }
-        self.review_health(now_ms, history);
     }
 
     /// Acts on all that is known now.
     pub(super) fn review_health(&mut self, now_ms: i64, history: &dyn History) {
-        if !self.health.is_enabled() {
+        if self.health.timer.is_none() {
             return;
         }
         self.health.pauses.expire(now_ms);
-        self.health.last_choice_until_ms.take_if(|until_ms| *until_ms <= now_ms);
-        self.health.deaf_leader.take_if(|deaf| deaf.until_ms <= now_ms);
+        self.health.given_way_until_ms.take_if(|until_ms| *until_ms <= now_ms);
         // What the role has decided before must not be lost if it ends here.
         self.collect(now_ms, history);
-        self.leave_rejected_leader(now_ms);
-        self.test_link_to_deaf_leader(now_ms);
-        self.give_way_if_starved(now_ms, history);
-        self.announce_change(history);
-        let last_choices = self.last_choices(now_ms);
-        if let Role::Leading(leader) = &mut self.role {
-            leader.set_last_choices(last_choices.clone());
+        let given_way = self.given_way(now_ms);
+        let is_held_down = self.has_given_way() || !given_way.is_empty();
+        if let Some((learner, leader)) = self.learner() {
+            let waits = learner.out_of_contact_since_ms().is_some()
+                || (learner.has_waited_in_vain() && !is_held_down);
+            self.health.waits_for = waits.then_some(leader);
         }
-        self.election.handle(now_ms, election::Input::LastChoices(last_choices));
+        self.announce_change(history);
+        self.end_deserted_role(now_ms, history);
+        if !is_held_down {
+            self.hand_over_if_starved(now_ms, history);
+        }
+        if let Role::Leading(leader) = &mut self.role {
+            leader.set_given_way(given_way);
+        }
     }
 
-    fn leave_rejected_leader(&mut self, now_ms: i64) {
-        if let Some(deaf) = self.health.deaf_leader.filter(|it| self.is_rejected(now_ms, it.server))
-        {
-            self.health.deaf_leader = Some(DeafLeader { was_rejected: true, ..deaf });
-        }
-        if self.is_rejected(now_ms, self.me) {
-            self.give_way(now_ms, Sickness::Rejected);
+    fn end_deserted_role(&mut self, now_ms: i64, history: &dyn History) {
+        let own = self.own_report(now_ms, history);
+        if self.is_deserted(&own, self.me) {
+            self.give_way(now_ms, Sickness::Deserted);
             if self.leader().is_some() {
-                self.stop_leading(now_ms, leader::Ended::Rejected);
+                self.stop_leading(now_ms, leader::Ended::Deserted);
             }
         }
-        if self.learner().is_some_and(|(_, leader)| self.is_rejected(now_ms, leader)) {
-            self.health.doublings = (self.health.doublings + 1).min(DOUBLINGS_MAX);
-            self.health.doubled_ms = now_ms;
-            self.accuse_and_leave(now_ms, learner::Ended::LeaderStalled);
+        let Some((learner, leader)) = self.learner() else { return };
+        let is_cut_off = learner.out_of_contact_since_ms().is_some();
+        // Of two voters, the oracle names the successor.
+        let has_oracle = self.election.oracle().is_configured()
+            && self.quorums.committed().is_one_of_two(leader);
+        if self.is_deserted(&own, leader) || (is_cut_off && has_oracle) {
+            // The next election does not wait for its vote.
+            self.election.handle(now_ms, election::Input::LinkDown(leader));
+            let why = if is_cut_off {
+                learner::Ended::HeartbeatTimeout
+            } else {
+                learner::Ended::LeaderStalled
+            };
+            self.stop_following(now_ms, why);
         }
     }
 
-    pub(super) fn accuse_and_leave(&mut self, now_ms: i64, why: learner::Ended) {
-        self.health.lost_leader = self.learner().map(|(_, leader)| leader);
-        self.stop_following(now_ms, why);
-    }
-
-    pub(super) fn leave_deaf_leader(&mut self, now_ms: i64, why: learner::Ended) {
-        let until_ms = now_ms + HOLD_DOWN_MS;
-        self.health.deaf_leader =
-            self.learner().map(|(_, server)| DeafLeader { server, until_ms, was_rejected: false });
-        self.accuse_and_leave(now_ms, why);
-    }
-
-    /// A role has begun with `leader`.
-    pub(super) fn withdraw_accusations(&mut self, leader: ServerId, history: &dyn History) {
-        self.health.lost_leader = None;
-        self.health.deaf_leader.take_if(|deaf| deaf.server != leader || deaf.was_rejected);
+    /// A role has begun.
+    pub(super) fn withdraw_complaint(&mut self, history: &dyn History) {
+        self.health.waits_for = None;
         self.announce_change(history);
     }
 
@@ -315,23 +214,18 @@ impl Member {
         }
     }
 
-    fn give_way_if_starved(&mut self, now_ms: i64, history: &dyn History) {
-        let is_outlier = self.is_starved_alone(now_ms);
-        let is_shedding = is_outlier && self.learner().is_some();
-        if is_shedding {
-            self.give_way(now_ms, Sickness::Starved);
-        }
-        if std::mem::replace(&mut self.health.is_shedding, is_shedding) != is_shedding {
-            self.outputs.push_back(Output::Notice(Notice::Shedding(is_shedding)));
-        }
-        let patience_ms = self.health.base_patience_ms;
-        let is_held_down = self.is_last_choice()
-            || self.health.recent(now_ms, patience_ms).any(|(_, health)| health.is_last_choice);
-        if let Role::Leading(leader) = &mut self.role
-            && is_outlier
-            && !is_held_down
+    fn hand_over_if_starved(&mut self, now_ms: i64, history: &dyn History) {
+        let patience_ms = self.settings.limits.patience_ms();
+        let serves = |voter| {
+            let report = self.reports.last(voter);
+            report.is_some_and(|it| it.health().serves && now_ms - it.at_ms <= patience_ms)
+        };
+        let is_due = self.settings.limits.detects_stalls()
+            && self.is_starved()
+            && now_ms > self.health.shared_pauses_until_ms
             && now_ms >= self.health.next_transfer_ms
-        {
+            && self.quorums.is_quorum(serves);
+        if is_due && let Role::Leading(leader) = &mut self.role {
             // Clients wait during an attempt, so one that fails is not repeated at once.
             self.health.next_transfer_ms = now_ms.saturating_add(patience_ms);
             let transfer = leader::Input::Transfer { target: None, is_leaving: false };
@@ -339,62 +233,12 @@ impl Member {
         }
     }
 
-    fn is_starved_alone(&self, now_ms: i64) -> bool {
-        let others = || self.health.recent(now_ms, self.health.base_patience_ms);
-        let serves = |voter| others().any(|(server, health)| server == voter && health.serves);
-        self.is_starved()
-            && self.serves()
-            && self.quorums.is_voter(self.me)
-            && now_ms > self.health.shared_pauses_until_ms
-            && self.quorums.is_quorum(serves)
-    }
-
-    /// A leader transfer is complete.
-    pub(super) fn handed_over(&mut self, now_ms: i64) {
-        if self.is_starved() {
-            self.give_way(now_ms, Sickness::Starved);
-        }
-    }
-
-    /// A role has ended while its oldest write had waited for the disk for `lag_ms`.
-    pub(super) fn note_disk_lag(&mut self, now_ms: i64, lag_ms: i64) {
-        if lag_ms > self.health.base_patience_ms {
-            self.give_way(now_ms, Sickness::Disk);
-        }
-    }
-
-    /// Makes this server the last choice, or keeps it so.
+    /// Makes this server stand last, or keeps it so.
     pub(super) fn give_way(&mut self, now_ms: i64, why: Sickness) {
-        if self.health.is_enabled()
-            && self.health.last_choice_until_ms.replace(now_ms + HOLD_DOWN_MS).is_none()
+        if self.settings.limits.detects_stalls()
+            && self.health.given_way_until_ms.replace(now_ms + HOLD_DOWN_MS).is_none()
         {
             self.outputs.push_back(Output::Notice(Notice::GaveWay(why)));
         }
-    }
-
-    /// The servers that have given way or are accused. One accusation is enough here, so that all
-    /// voters rank the candidates alike. If the rest are no quorum, those that have merely given way
-    /// keep their rank, since they may have recovered; so does a server that every quorum needs.
-    pub(super) fn last_choices(&self, now_ms: i64) -> BTreeSet<ServerId> {
-        let own = self.own_health().map(|health| (self.me, health));
-        let reports = || self.health.recent(now_ms, HOLD_DOWN_MS).chain(own);
-        let accused = || reports().filter_map(|(_, health)| health.accused);
-        let gave_way = reports().filter(|(_, health)| health.is_last_choice);
-        let all: BTreeSet<_> = gave_way.map(|(server, _)| server).chain(accused()).collect();
-        if self.has_quorum_without(|voter| all.contains(&voter)) {
-            return all;
-        }
-        accused().filter(|server| self.has_quorum_without(|voter| voter == *server)).collect()
-    }
-
-    /// Whether the other voters are a quorum. Those that report no health, as Java, do not count: they
-    /// know no last choice, and would rank the candidates differently. A voter that is down does count,
-    /// because a last choice can still vote in its place.
-    fn has_quorum_without(&self, is_left_out: impl Fn(ServerId) -> bool) -> bool {
-        let reports_no_health = |voter| {
-            let report = self.peers.last(voter);
-            report.is_some_and(|it| it.status.as_ref().and_then(|status| status.health).is_none())
-        };
-        self.quorums.is_quorum(|voter| !is_left_out(voter) && !reports_no_health(voter))
     }
 }

@@ -22,6 +22,9 @@ pub struct Settings {
     /// A random number: the id of the ensemble, should this server be the one to assign it. With 0
     /// it assigns none.
     pub new_ensemble_id: u64,
+    /// An epoch that no earlier restore of the same data has used. The first leader of restored data
+    /// begins above it.
+    pub fresh_epoch: crate::Epoch,
     /// `leaderServes=no`.
     pub is_leader_without_clients: bool,
     /// The plaintext client port, which other servers show to operators; 0 for none.
@@ -38,6 +41,13 @@ pub enum Input {
         /// The sender.
         from: ServerId,
         /// The notification.
+        notification: Notification,
+    },
+    /// The answer to [`Output::Confirm`].
+    Confirmed {
+        /// The server that was asked.
+        from: ServerId,
+        /// Its vote.
         notification: Notification,
     },
     /// There is an election connection to this server again.
@@ -100,6 +110,9 @@ pub enum Output {
     },
     /// Connect to those voters that there is no election connection to.
     Reconnect,
+    /// Ask for the vote of this server on a new connection to its listed address, and report it with
+    /// [`Input::Confirmed`]. The request is repeated while it matters.
+    Confirm(ServerId),
     /// The role begins: listen for learners.
     Lead,
     /// The role begins: connect to the leader and report it with
@@ -139,11 +152,13 @@ pub enum Notice {
         /// The voters whose data is of another ensemble than this server's, or than each other's.
         foreign: Vec<ServerId>,
     },
-    /// This server does not follow a leader that has no data, and Java or an earlier release does not give way.
-    KeepsData {
-        /// That leader.
-        leader: ServerId,
+    /// This server finds no leader, and takes no part with these voters of another ensemble.
+    StaysOut {
+        /// Those voters.
+        others: Vec<ServerId>,
     },
+    /// This server has begun to ignore the votes of that one.
+    Ignores(ServerId, Ignored),
     /// No absent voter can have more, so this server votes for the best history although it is not intact.
     Supports {
         /// The server with the best history.
@@ -157,28 +172,45 @@ pub enum Notice {
     DigestUnresolved,
     /// The named server and this one have removed each other in two recoveries.
     RecoveredSeparately(ServerId),
-    /// This server has become the last choice in elections.
+    /// This server stands last in elections for a while.
     GaveWay(Sickness),
-    /// Whether this follower is starved and the others are not. Meanwhile the driver closes its
-    /// clients and accepts none.
-    Shedding(bool),
     /// This observer is no longer in the server list. The driver answers and closes its clients, and
     /// accepts none until the next role.
     Removed,
 }
 
+/// Why a server ignores a vote.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+pub enum Ignored {
+    /// The sender would let in those whom users and roles keep out.
+    #[error("access control is enabled, and it does not enforce that")]
+    NoAccessControl,
+    /// The sender, or its candidate, has data of another ensemble.
+    #[error("it is for another ensemble")]
+    OtherEnsemble,
+    /// The candidate's history has been replaced by a recovery.
+    #[error("it is for data from before `oxkeeper member recover`")]
+    BeforeRecovery,
+    /// This server does not join a leader for a while.
+    #[error("the last repair of this server has not helped, so the next one waits")]
+    RepairPaused,
+    /// The sender is about to leave its leader.
+    #[error("a quorum waits for that leader in vain")]
+    DesertedLeader,
+}
+
 /// Why a server gives way.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum Sickness {
-    /// A quorum has accused it.
+    /// A quorum has waited for it in vain.
     #[error(
         "a quorum of voters has lost its heartbeats or waited for it in vain. Check its disk, its \
          quorum port, and its links and their MTU"
     )]
-    Rejected,
-    /// It has led, and a quorum of followers has fallen silent.
-    #[error("it has stopped hearing its followers. Check their hosts and the network")]
-    Deaf,
+    Deserted,
+    /// It was elected, and too few followers came.
+    #[error("too few voters have joined it. Check its quorum port")]
+    NotJoined,
     /// Its disk has not finished a write.
     #[error("its disk is full or slow")]
     Disk,

@@ -9,15 +9,16 @@ use super::access_control::LeftLeader;
 use super::backoff::{Backoff, Repairs};
 use super::digests::Verification;
 use super::health::HealthMonitor;
-use super::participation::{LoggedWait, Participation};
 use super::recovery::FormerMembers;
+use super::review::LoggedWait;
+use super::rules::Stance;
 use super::status_exchange::Probe;
-use super::voter_status::{Report, VoterReports};
-use super::{EndedRole, Input, Output, Recovered, Settings, Sickness};
+use super::voters::{Report, Reports};
+use super::{EndedRole, Ignored, Input, Output, Recovered, Settings, Sickness};
 use crate::disk::{DiskCommand, Durable};
 use crate::election::{self, Election, Vote};
 use crate::history::History;
-use crate::integrity::{Cause, Integrity};
+use crate::integrity::{Cause, EnsembleId, Integrity};
 use crate::leader::{self, Leader};
 use crate::learner::{self, Kind, Learner};
 use crate::observer_master::ObserverMaster;
@@ -59,9 +60,11 @@ pub struct Member {
     pub(super) recovered: Recovered,
     /// Whether this server began the present role as an observer because it was not intact.
     is_repairing: bool,
-    pub(super) peers: VoterReports,
+    pub(super) reports: Reports,
+    /// Why the last vote of each of these voters was ignored.
+    pub(super) ignored: BTreeMap<ServerId, Ignored>,
     /// How this server takes part in the present search.
-    pub(super) participation: Option<Participation>,
+    pub(super) stance: Option<Stance>,
     pub(super) probe: Probe,
     pub(super) health: HealthMonitor,
     pub(super) former: FormerMembers,
@@ -115,10 +118,11 @@ impl Member {
             role_began_ms: 0,
             recovered: Recovered { integrity: Integrity::Uninitialized, ..Recovered::default() },
             is_repairing: false,
-            peers: VoterReports::default(),
-            participation: None,
+            reports: Reports::default(),
+            ignored: BTreeMap::new(),
+            stance: None,
             probe: Probe::default(),
-            health: HealthMonitor::new(&settings.limits),
+            health: HealthMonitor::new(settings.limits),
             former: FormerMembers::default(),
             backoff: Backoff::default(),
             early_yields: 0,
@@ -147,7 +151,16 @@ impl Member {
             Input::Notification { from, notification } => {
                 self.notified(now_ms, from, notification, history);
             }
-            Input::Digests(digests) => self.digests(now_ms, digests),
+            Input::Confirmed { from, notification } => {
+                self.confirmed(now_ms, from, &notification, history);
+            }
+            Input::Digests(digests) => {
+                let is_new_mismatch = digests.differs && !self.knows_of_mismatch();
+                self.verification.digests = digests;
+                if is_new_mismatch {
+                    self.review(now_ms, history);
+                }
+            }
             Input::FailedCheck => {
                 self.verification.has_failed_check = true;
                 self.review(now_ms, history);
@@ -156,7 +169,8 @@ impl Member {
                 self.elect(now_ms, election::Input::LinkUp(server), history);
             }
             Input::LinkDown(server) => {
-                self.peers.expire(server);
+                self.reports.expire(server);
+                self.ignored.remove(&server);
                 self.elect(now_ms, election::Input::LinkDown(server), history);
             }
             Input::Oracle { until_ms } => {
@@ -165,7 +179,7 @@ impl Member {
                     leader.handle(now_ms, leader::Input::Oracle { until_ms }, history);
                 }
             }
-            Input::Paused { paused_ms } => self.paused(now_ms, paused_ms),
+            Input::Paused { paused_ms } => self.health.paused(now_ms, paused_ms),
             Input::Durable(durable) => self.durable(now_ms, durable, history),
             Input::Leader(input) => self.lead(now_ms, input, history),
             Input::Learner(input) => self.learn(now_ms, input, history),
@@ -278,7 +292,7 @@ impl Member {
         });
         self.role = Role::Looking;
         self.role_began_ms = now_ms;
-        self.participation = None;
+        self.stance = None;
         self.review_health(now_ms, history);
         self.review(now_ms, history);
     }
@@ -375,8 +389,9 @@ impl Member {
                 self.begin_repair(now_ms, Cause::FailedCheck, history);
             }
             election::Output::Decided { state, vote } => {
-                self.begin(now_ms, state, vote);
-                self.withdraw_accusations(vote.leader, history);
+                self.begin(now_ms, state, vote, history);
+                self.withdraw_complaint(history);
+                self.review(now_ms, history);
             }
             election::Output::VoterLooking { voter, peer_epoch } => {
                 self.lead(now_ms, leader::Input::VoterLooking { voter, peer_epoch }, history);
@@ -387,19 +402,23 @@ impl Member {
         }
     }
 
-    fn begin(&mut self, now_ms: i64, state: ServerState, vote: Vote) {
+    fn begin(&mut self, now_ms: i64, state: ServerState, vote: Vote, history: &dyn History) {
         self.role_began_ms = now_ms;
         match state {
             ServerState::Leading => self.begin_leading(now_ms),
-            _ => self.begin_learning(now_ms, state, vote),
+            _ => self.begin_learning(now_ms, state, vote, history),
         }
     }
 
     fn begin_leading(&mut self, now_ms: i64) {
         let limits = self.settings.limits;
+        assert!(self.recovered.integrity.has_usable_history(), "a leader has a history");
         let mut own = self.recovered.position;
         if !self.is_trusted() {
-            own.accepted = own.accepted.max(self.peers.promise_floor(None));
+            own.accepted = own.accepted.max(self.reports.promise_floor(None));
+        }
+        if self.recovered.is_restored() {
+            own.accepted = own.accepted.max(self.settings.fresh_epoch);
         }
         let mut leader = match self.view.clone() {
             Some(view) => Leader::dynamic(now_ms, self.me, limits, view, own),
@@ -410,36 +429,51 @@ impl Member {
             }
         };
         leader.set_ensemble(self.recovered.ensemble, self.new_ensemble_id());
-        leader.set_isolated(self.election.isolated().iter().copied());
-        leader.set_last_choices(self.last_choices(now_ms));
+        leader.set_given_way(self.given_way(now_ms));
         leader.set_oracle(now_ms, self.election.oracle().clone(), self.election.decides_alone());
         self.outputs.push_back(Output::Lead);
         self.role = Role::Leading(Box::new(leader));
-        self.update_doubts();
     }
 
-    fn begin_learning(&mut self, now_ms: i64, state: ServerState, vote: Vote) {
+    fn begin_learning(
+        &mut self,
+        now_ms: i64,
+        state: ServerState,
+        vote: Vote,
+        history: &dyn History,
+    ) {
         let limits = self.settings.limits;
         let leader = vote.leader;
-        let Recovered { position, integrity, .. } = self.recovered;
-        let is_below_floor = matches!(self.participation, Some(Participation::Supports(_, best)) if vote.history_end < best);
+        let Recovered { mut position, integrity, .. } = self.recovered;
+        let mut ensemble = self.own_ensemble();
+        // A directory that has never had a node belongs to no ensemble, and has nothing to lose.
+        if !self.own_report(now_ms, history).has_data() {
+            ensemble = ensemble.map(|id| EnsembleId { is_confirmed: false, ..id });
+            position.committed = Zxid::ZERO;
+        }
+        let is_below_floor = !self.is_trusted()
+            && matches!(self.stance, Some(Stance::Second(_, best)) if vote.history_end < best);
         let kind = if state == ServerState::Observing || is_below_floor {
             Kind::Observer
         } else {
             Kind::Follower
         };
+        assert!(
+            kind == Kind::Observer || self.stance != Some(Stance::Abstain),
+            "a server that abstains counts for no leader"
+        );
         self.is_repairing = kind == Kind::Observer && !self.is_trusted();
         let version = self.config.version().unwrap_or(0);
         let own = integrity.has_usable_history().then_some(position);
         let mut learner =
             Learner::new(now_ms, self.me, kind, limits, version, position.accepted, own)
-                .extended(self.own_ensemble());
+                .extended(ensemble);
         // Only the promises of a voter have counted.
         let is_voter = self.quorums.is_voter(self.me)
             || (kind == Kind::Follower && self.consulted_quorums().is_voter(self.me));
         if !integrity.may_vote() && is_voter {
-            let ensemble = self.peers.last(leader).and_then(Report::ensemble);
-            learner = learner.repairing(kind, self.peers.promise_floor(ensemble));
+            let ensemble = self.reports.last(leader).and_then(Report::ensemble);
+            learner = learner.repairing(kind, self.reports.promise_floor(ensemble));
         }
         if self.view.is_some() {
             learner = learner.dynamic();
@@ -494,8 +528,8 @@ impl Member {
             | Output::Learner(learner::Output::Ended(learner::Ended::Transferred(successor))) => {
                 self.successor = Some(successor);
                 self.outputs.push_back(output);
-                if self.leader().is_some() {
-                    self.handed_over(now_ms);
+                if self.leader().is_some() && self.is_starved() {
+                    self.give_way(now_ms, Sickness::Starved);
                 }
                 self.end_role(now_ms);
             }
@@ -507,45 +541,22 @@ impl Member {
             | Output::Learner(learner::Output::Established { epoch }) => {
                 self.forget_advertised_config(now_ms);
                 self.persist_ensemble_id(true);
-                self.peers.expire_votes();
+                self.reports.expire_votes();
                 self.logged_wait = None;
                 self.backoff = Backoff::default();
                 self.early_yields = 0;
                 self.election.handle(now_ms, election::Input::Established { epoch });
                 self.outputs.push_back(output);
             }
-            Output::Leader(leader::Output::Ended(leader::Ended::LostQuorum))
-                if self.leader().is_some_and(Leader::has_silent_learner) =>
-            {
-                if self.leader().is_some_and(Leader::has_silent_quorum) {
-                    self.give_way(now_ms, Sickness::Deaf);
-                }
-                self.outputs.push_back(output);
-                self.end_role(now_ms);
-                self.election.handle(now_ms, election::Input::LostContact);
+            Output::Leader(leader::Output::Ended(why @ leader::Ended::NotEnoughFollowers)) => {
+                self.stop_leading(now_ms, why);
+                self.give_way(now_ms, Sickness::NotJoined);
             }
             Output::Leader(leader::Output::Ended(
                 why @ (leader::Ended::SlowDisk { .. } | leader::Ended::EpochUnwritten),
             )) => {
                 self.stop_leading(now_ms, why);
                 self.give_way(now_ms, Sickness::Disk);
-            }
-            Output::Learner(learner::Output::Ended(learner::Ended::HeartbeatTimeout)) => {
-                // The next election does not wait for its vote.
-                if let Some((_, leader)) = self.learner() {
-                    self.election.handle(now_ms, election::Input::LinkDown(leader));
-                }
-                self.accuse_and_leave(now_ms, learner::Ended::HeartbeatTimeout);
-            }
-            Output::Learner(learner::Output::Ended(learner::Ended::Unheard)) => {
-                self.leave_deaf_leader(now_ms, learner::Ended::Unheard);
-            }
-            Output::Learner(learner::Output::Ended(
-                why @ (learner::Ended::Timeout
-                | learner::Ended::Unreachable
-                | learner::Ended::Disconnected),
-            )) if self.learner().is_some_and(|(learner, _)| learner.has_waited_in_vain()) => {
-                self.leave_deaf_leader(now_ms, why);
             }
             Output::Learner(learner::Output::Ended(learner::Ended::LeaderLacks(zxid))) => {
                 self.begin_repair(now_ms, Cause::LeaderLacks(zxid), history);
@@ -599,11 +610,9 @@ impl Member {
 
     pub(super) fn end_role(&mut self, now_ms: i64) {
         let role = std::mem::replace(&mut self.role, Role::Draining);
-        let (leader, established) = match &role {
-            Role::Leading(leader) => (self.me, leader.was_established()),
-            Role::Learning { leader, learner, .. } => (*leader, learner.was_established()),
-            Role::Draining | Role::Looking => return,
-        };
+        if matches!(role, Role::Draining | Role::Looking) {
+            return;
+        }
         self.ended_role = match &role {
             Role::Learning { learner, .. } => EndedRole {
                 epoch: learner.epoch(),
@@ -618,16 +627,9 @@ impl Member {
                 logs_session_moves: self.settings.limits.keeps_clients,
             },
         };
-        self.note_disk_lag(now_ms, self.ended_role.disk_lag_ms);
-        if !established {
-            let attempt = if now_ms - self.role_began_ms >= self.settings.limits.init_ms() {
-                election::Input::AttemptTimedOut { leader }
-            } else {
-                election::Input::AttemptFailed { leader }
-            };
-            self.election.handle(now_ms, attempt);
+        if self.ended_role.disk_lag_ms > self.settings.limits.patience_ms() {
+            self.give_way(now_ms, Sickness::Disk);
         }
-        self.verification.abandon_inquiry();
         self.drain(now_ms);
         planted!(PositionFromMemory => if let Role::Learning { learner, .. } = &role {
             self.planted_last = Some(learner.received());

@@ -12,8 +12,7 @@
 //! vote is made from the position that the disk then has. A role that has ended can neither write
 //! nor send any more.
 //!
-//! A member that cannot trust its history abstains, and is repaired from a leader (`repair`). One
-//! that makes no progress gives way (`health`).
+//! `rules` says how a member votes, and when it gives up its history or its role.
 //!
 //! Source: `QuorumPeer.run`.
 
@@ -27,19 +26,17 @@ mod health;
 mod io;
 mod machine;
 mod new_leader;
-mod newcomer;
 mod observer_master;
-mod participation;
 mod pauses;
 mod recovery;
-mod repair;
-mod repair_rules;
+mod review;
+mod rules;
 mod status_exchange;
 mod transfer;
-mod voter_status;
+mod voters;
 
 pub use crate::integrity::Recovered;
-pub use digests::{Digests, INQUIRY_BACKOFF_MS};
+pub use digests::Digests;
 pub use health::HOLD_DOWN_MS;
-pub use io::{EndedRole, Input, Notice, Output, Settings, Sickness};
+pub use io::{EndedRole, Ignored, Input, Notice, Output, Settings, Sickness};
 pub use machine::Member;

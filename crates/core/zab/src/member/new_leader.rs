@@ -1,18 +1,19 @@
-//! Ends the role of an elected leader that can no longer be established.
+//! Ends the role of a leader whose voters have turned elsewhere.
 
+use super::Sickness;
 use super::backoff::IMMEDIATE_ATTEMPTS;
 use super::machine::Member;
-use crate::leader::{self, Leader};
+use crate::leader;
 
 impl Member {
     /// Steps down if a quorum follows another leader. A peer resends its last notification on a new
     /// connection, so a restarted server can be elected by votes from before. It would wait for
-    /// followers until initLimit.
+    /// followers until initLimit, and one that was cut off until syncLimit.
     pub(super) fn yield_to_other_leader(&mut self, now_ms: i64) {
-        if self.leader().is_none_or(Leader::was_established) {
+        if self.leader().is_none() {
             return;
         }
-        let leader = self.peers.later_leader(&self.quorums, self.recovered.position.current);
+        let leader = self.reports.later_leader(&self.quorums, self.recovered.position.current);
         if let Some(other) = leader.filter(|leader| *leader != self.me) {
             self.stop_leading(now_ms, leader::Ended::OtherLeader(other));
         }
@@ -29,7 +30,7 @@ impl Member {
         let election = &self.election;
         let has_left = |voter| {
             election.looks_again(voter)
-                && !election.joins_without_quorum(voter, self.me)
+                && !election.joins_without_quorum(self.me)
                 && !leader.is_connected(voter)
         };
         let may_follow =
@@ -38,6 +39,9 @@ impl Member {
             && let Some(voter) = self.quorums.voters().into_iter().find(|voter| has_left(*voter))
         {
             self.early_yields += 1;
+            if self.early_yields == IMMEDIATE_ATTEMPTS {
+                self.give_way(now_ms, Sickness::NotJoined);
+            }
             self.stop_leading(now_ms, leader::Ended::DisloyalVoter(voter));
         }
     }

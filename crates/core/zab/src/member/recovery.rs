@@ -1,12 +1,11 @@
-//! Keeps the servers from before and after a [`Recovery`] apart. A server gives way to a later
-//! recovery of any server in its list, whoever has a quorum.
+//! Keeps the servers from before and after a [`Recovery`] apart. A later recovery of any
+//! server in its list binds a server, whoever has a quorum, once the listed address has confirmed it.
 
 use membership::Configuration;
 use proto::{ServerId, Zxid};
 
 use super::machine::{Member, Role};
 use super::{Notice, Output};
-use crate::election::HistoryEnd;
 use crate::history::History;
 use crate::integrity::{Cause, Integrity};
 use crate::wire::Notification;
@@ -67,8 +66,10 @@ impl Member {
     ) -> bool {
         let own = self.recovered.ensemble;
         let integrity = self.recovered.integrity;
-        let theirs = notification.status.as_ref().and_then(|status| Recovery::of(status.ensemble));
-        let Some(recovery) = theirs.filter(|_| theirs != Recovery::of(own)) else { return false };
+        let Some(recovery) = recovery_of(notification) else { return false };
+        if Some(recovery) == Recovery::of(own) {
+            return false;
+        }
         if matches!(self.role, Role::Draining) {
             return true;
         }
@@ -81,30 +82,45 @@ impl Member {
             }
             return true;
         }
-        let is_replaced = recovery.replaces(own, self.current_epoch());
-        if is_replaced && Recovery::awaited(integrity) < Some(recovery.epoch()) {
-            self.begin_repair(now_ms, Cause::Recovered(from, recovery.epoch()), history);
+        if self.is_newly_replaced_by(recovery) {
+            // The sender may be a rehearsal on another host, which uses the id of a member.
+            self.outputs.push_back(Output::Confirm(from));
             return true;
         }
+        let is_replaced = recovery.replaces(own, self.current_epoch());
         // Recovered files without an id may be of any ensemble. They stop this member, but only an
         // operator can tell that they should replace its data.
         let may_be_foreign = is_replaced && !recovery.is_origin_of(own);
         if !may_be_foreign && list.is_some_and(|list| self.may_join(&list, is_replaced)) {
             return false;
         }
-        self.peers.expire(from);
-        if integrity == Integrity::New {
+        self.reports.expire(from);
+        if integrity == Integrity::New && !integrity.is_restored(own) {
             self.begin_repair(now_ms, Cause::MetHistory(from), history);
         }
         true
     }
 
-    /// Whether a history is from before the last recovery that this server knows of. It goes by the
-    /// epoch, because Java states no id.
-    pub(super) fn predates_recovery(&self, end: HistoryEnd) -> bool {
-        let own = Recovery::of(self.recovered.ensemble).map(Recovery::epoch);
-        let last = own.max(Recovery::awaited(self.recovered.integrity));
-        last.is_some_and(|epoch| end.peer_epoch < epoch.0.into())
+    /// The server at the listed address of `from` has answered [`Output::Confirm`].
+    pub(super) fn confirmed(
+        &mut self,
+        now_ms: i64,
+        from: ServerId,
+        answer: &Notification,
+        history: &dyn History,
+    ) {
+        if let Some(recovery) = recovery_of(answer)
+            && self.is_newly_replaced_by(recovery)
+            && self.is_listed(from)
+            && !matches!(self.role, Role::Draining)
+        {
+            self.begin_repair(now_ms, Cause::Recovered(from, recovery.epoch()), history);
+        }
+    }
+
+    fn is_newly_replaced_by(&self, recovery: Recovery) -> bool {
+        recovery.replaces(self.recovered.ensemble, self.current_epoch())
+            && self.recovered.integrity.awaited() < Some(recovery.epoch())
     }
 
     /// Logs that `rival` and this server were recovered separately. Neither gives way, because the
@@ -128,6 +144,10 @@ impl Member {
         // With the recovered data and the old static list, removed servers would be a second quorum.
         theirs.verifier().voters() == self.quorums.committed().voters()
     }
+}
+
+fn recovery_of(notification: &Notification) -> Option<Recovery> {
+    Recovery::of(notification.status.as_ref()?.ensemble)
 }
 
 /// A recovered list counts only from a sender with the recovered history. Any other sender does not

@@ -2,15 +2,15 @@
 
 use proto::{ServerId, Zxid};
 
-use super::Output;
 use super::machine::{Member, Role};
 use super::recovery::drop_second_hand_list;
-use super::voter_status::Report;
+use super::rules::{self, Stance};
+use super::voters::Report;
+use super::{Ignored, Notice, Output};
+use crate::ServerState;
 use crate::election::{self, HistoryEnd};
 use crate::history::History;
-use crate::integrity::EnsembleId;
 use crate::wire::{Notification, Status};
-use crate::{ServerState, learner};
 
 const PROBE_INTERVAL_MIN_MS: i64 = 50;
 const PROBE_INTERVAL_MAX_MS: i64 = 1000;
@@ -40,89 +40,96 @@ impl Member {
             return;
         }
         drop_second_hand_list(&mut notification);
-        let report = Report::of(&notification);
-        let ensemble = self.own_ensemble();
-        let is_foreign = |report: &Report| EnsembleId::conflict(report.ensemble(), ensemble);
-        let is_ignored = self.is_barred(now_ms, from, &notification)
-            || (self.repairs.is_paused(now_ms) && report.state != ServerState::Looking)
-            || self.is_vote_against_data(from, &report)
-            || report.vote.is_some_and(|(_, end)| self.predates_recovery(end))
-            || is_foreign(&report)
-            || self.peers.last(notification.leader).is_some_and(is_foreign);
-        // A server of another ensemble may never catch up with the round here, and each would answer
-        // the other without end. Probes tell it this server's status.
-        if is_foreign(&report)
-            && let Some(own) = self.election.notification()
-        {
-            notification.round = notification.round.max(own.round);
-        }
+        let report = Report::of(now_ms, &notification);
         let wants_reply = report.status.as_ref().is_some_and(|status| status.wants_reply);
-        let is_isolated = report.status.as_ref().is_some_and(|status| status.is_isolated);
-        let client_port = report.status.as_ref().map_or(0, |status| status.client_port);
-        if client_port != 0 && (0..=255).contains(&from.0) {
-            self.client_ports.insert(from, client_port);
-        }
-        if report.ensemble().is_some() {
-            self.without_id.remove(&from);
-        } else if (0..=255).contains(&from.0) || self.quorums.is_voter(from) {
-            self.without_id.insert(from);
-        }
-        if from != self.me && self.consulted_quorums().is_voter(from) {
-            let has_offered = self.peers.last(from).is_some_and(|last| self.is_offered_data(last));
-            if self.is_offered_data(&report) && !has_offered {
-                // The sender's former disk may have acknowledged a write since those reports.
-                self.peers.expire_unused();
-                self.probe.restart(now_ms);
-            }
-            self.peers.record(now_ms, from, report);
-            if !is_ignored {
-                self.record_health(now_ms, from, &notification, history);
-            }
+        self.note_server(from, &report);
+        let is_voter = from != self.me && self.consulted_quorums().is_voter(from);
+        if is_voter {
+            self.health.note_pauses_elsewhere(&report);
+            self.reports.record(from, report.clone());
             self.yield_to_other_leader(now_ms);
+            self.review_health(now_ms, history);
             self.review(now_ms, history);
         }
         if wants_reply {
             self.send_status(from, false, history);
         }
-        // Those that still follow a rejected leader are about to leave it.
-        if notification.state != ServerState::Looking
-            && self.is_rejected(now_ms, notification.leader)
-        {
-            return;
+        let ignored = self.ignores(from, &report, history);
+        if is_voter {
+            self.log_ignored(from, ignored);
         }
-        if is_ignored {
+        if ignored.is_some() {
             if notification.state != ServerState::Looking {
                 return;
             }
             // The sender gets a reply, so that it learns the state here, but its vote counts as an
-            // abstention.
-            notification =
-                Notification { zxid: Zxid(-1), proposed: None, config: None, ..notification };
+            // abstention. It may never catch up with the round here, which would draw replies
+            // without end.
+            let round = self.election.round().max(notification.round);
+            notification = Notification {
+                zxid: Zxid(-1),
+                round,
+                proposed: None,
+                config: None,
+                ..notification
+            };
         }
         self.elect(now_ms, election::Input::Notification { from, notification }, history);
-        if is_isolated && matches!(self.role, Role::Learning { leader, .. } if leader == from) {
-            self.stop_following(now_ms, learner::Ended::LeaderIsolated);
+    }
+
+    /// Why this server takes no part with the sender of `report`, or with the server that it votes for.
+    fn ignores(&self, from: ServerId, report: &Report, history: &dyn History) -> Option<Ignored> {
+        let now_ms = report.at_ms;
+        let own = self.own_report(now_ms, history);
+        let has_role = report.state != ServerState::Looking;
+        let candidate = report.vote.and_then(|(candidate, _)| self.reports.last(candidate));
+        if self.is_barred(from, report) {
+            Some(Ignored::NoAccessControl)
+        } else if [report].into_iter().chain(candidate).any(|it| rules::is_foreign(it, &own)) {
+            Some(Ignored::OtherEnsemble)
+        } else if report.vote.is_some_and(|(_, end)| rules::predates_recovery(&own, end)) {
+            Some(Ignored::BeforeRecovery)
+        } else if has_role && self.repairs.is_paused(now_ms) {
+            Some(Ignored::RepairPaused)
+        } else if has_role && report.vote.is_some_and(|(leader, _)| self.is_deserted(&own, leader))
+        {
+            Some(Ignored::DesertedLeader)
+        } else {
+            None
+        }
+    }
+
+    fn log_ignored(&mut self, from: ServerId, why: Option<Ignored>) {
+        match why {
+            Some(why) if self.ignored.insert(from, why) != Some(why) => {
+                self.outputs.push_back(Output::Notice(Notice::Ignores(from, why)));
+            }
+            Some(_) => {}
+            None => _ = self.ignored.remove(&from),
+        }
+    }
+
+    /// Keeps what matters of observers, too. Ids above 255 are those of callers that are no members.
+    fn note_server(&mut self, from: ServerId, report: &Report) {
+        if !(0..=255).contains(&from.0) && !self.quorums.is_voter(from) {
+            return;
+        }
+        if let Some(status) = report.status.as_ref().filter(|status| status.client_port != 0) {
+            self.client_ports.insert(from, status.client_port);
+        }
+        if report.ensemble().is_some() {
+            self.without_id.remove(&from);
+        } else {
+            self.without_id.insert(from);
         }
     }
 
     /// When the voters have to be asked for their status.
     pub(super) fn next_probe_ms(&self) -> Option<i64> {
-        let own = self.own_ensemble();
-        let is_foreign = |voter| {
-            self.peers
-                .last(voter)
-                .is_some_and(|report| EnsembleId::conflict(report.ensemble(), own))
-        };
-        // Only the status of the others shows whether the ensemble has to give way to that data.
-        let has_offer = || self.peers.all().any(|report| self.is_offered_data(report));
         let depends_on_others = match self.role {
             Role::Draining => false,
-            Role::Looking => {
-                !self.is_trusted()
-                    || has_offer()
-                    || self.quorums.voters().into_iter().any(is_foreign)
-            }
-            Role::Leading(_) | Role::Learning { .. } => self.is_comparing() || has_offer(),
+            Role::Looking => true,
+            Role::Leading(_) | Role::Learning { .. } => self.is_comparing(),
         };
         depends_on_others.then_some(self.probe.due_ms)
     }
@@ -140,7 +147,8 @@ impl Member {
     pub(super) fn send_status_to_voters(&mut self, wants_reply: bool, history: &dyn History) {
         for voter in self.consulted_quorums().voters() {
             // Java logs every notification, and answers only a server that looks for a leader.
-            let is_useful = matches!(self.role, Role::Looking) || !self.peers.has_no_status(voter);
+            let is_useful = !self.reports.has_no_status(voter)
+                || (matches!(self.role, Role::Looking) && self.stance != Some(Stance::Stand));
             if voter != self.me && is_useful {
                 self.send_status(voter, wants_reply, history);
             }
@@ -164,21 +172,27 @@ impl Member {
         self.outputs.push_back(Output::Notify { to, notification });
     }
 
-    pub(super) fn status(&self, wants_reply: bool, history: &dyn History) -> Status {
+    /// This server as the other voters see it.
+    pub(super) fn own_report(&self, now_ms: i64, history: &dyn History) -> Report {
+        let status = Some(self.status(false, history));
+        let vote = self.election.notification().and_then(|own| Report::of(now_ms, &own).vote);
+        Report { at_ms: now_ms, state: self.state(), vote, status }
+    }
+
+    fn status(&self, wants_reply: bool, history: &dyn History) -> Status {
+        let history_end = self.history_end(history);
         Status {
             integrity: self.recovered.integrity,
             digest_differs: self.verification.digests.differs,
             has_failed_check: self.verification.has_failed_check,
-            is_isolated: self.election.isolated().contains(&self.me),
             wants_reply,
             accepted: self.recovered.position.accepted,
-            history_end: self.history_end(history),
+            history_end,
             ensemble: self.recovered.ensemble,
-            supports_forwarding: true,
             digests: self.verification.digests.recent.clone(),
             client_port: self.settings.client_port,
-            has_access_control: true,
-            is_unused: !self.has_data(self.history_end(history)),
+            is_unused: history_end.zxid == Zxid::ZERO
+                || self.verification.digests.unused_upto == Some(history_end.zxid),
             copy_of: self.recovered.copy_of,
             health: self.own_health(),
         }

@@ -1,5 +1,7 @@
 //! Fields that only Oxkeeper servers exchange. They follow the fields that Java reads and begin
 //! with a tag, so that foreign bytes are ignored.
+//!
+//! Release 0.3.0 reads by position, so fields that no longer vary are written as constants.
 
 use proto::jute::{Put, Reader};
 use proto::{ServerId, Zxid};
@@ -7,7 +9,7 @@ use proto::{ServerId, Zxid};
 use crate::Epoch;
 use crate::election::HistoryEnd;
 use crate::history::{Fingerprint, RecordHash};
-use crate::integrity::{EnsembleId, Integrity, UNKNOWN_SOURCE};
+use crate::integrity::{EnsembleId, Integrity};
 
 const TAG: i32 = 0x6f78_0001;
 /// More digests than any server sends.
@@ -20,18 +22,12 @@ pub struct Extension {
     pub heartbeat_timeout_ms: i64,
     /// The sender's ensemble.
     pub ensemble: Option<EnsembleId>,
-    /// Whether the sender knows [`super::Transfer`]. Earlier releases end before this field.
+    /// Whether the sender takes part in a [`super::Transfer`]. An observer master does not.
     pub supports_transfer: bool,
-    /// Whether the sender knows READBARRIER. Earlier releases end before this field.
-    pub supports_read_barrier: bool,
-    /// Only from a leader or an observer master. Earlier releases end before this field.
+    /// Only from a leader or an observer master.
     pub upstream: Upstream,
-    /// Whether the sender enforces users and roles. Earlier releases end before this field.
-    pub has_access_control: bool,
-    /// Whether the sender knows LOGGED. Earlier releases end before this field.
-    pub supports_early_commit: bool,
     /// From a learner, the end of its history. From a leader, the point at which it would continue
-    /// that history. Earlier releases end before this field.
+    /// that history.
     pub history: Option<Fingerprint>,
 }
 
@@ -54,13 +50,13 @@ impl Extension {
         out.put_i64(self.heartbeat_timeout_ms);
         put_ensemble(self.ensemble, out);
         out.put_bool(self.supports_transfer);
-        out.put_bool(self.supports_read_barrier);
+        out.put_bool(true); // knows READBARRIER
         out.put_bool(self.upstream.logs_session_moves);
         out.put_i64(self.upstream.detection_ms);
         out.put_bool(self.upstream.refuses_on_request);
         out.put_bool(self.upstream.has_access_control);
-        out.put_bool(self.has_access_control);
-        out.put_bool(self.supports_early_commit);
+        out.put_bool(true); // enforces users and roles
+        out.put_bool(true); // knows LOGGED
         if let Some(fingerprint) = self.history {
             put_fingerprint(fingerprint, out);
         }
@@ -68,16 +64,14 @@ impl Extension {
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
         r.i32().ok().filter(|tag| *tag == TAG)?;
-        Some(Extension {
-            heartbeat_timeout_ms: r.i64().ok()?,
-            ensemble: ensemble(r)?,
-            supports_transfer: r.bool().unwrap_or(false),
-            supports_read_barrier: r.bool().unwrap_or(false),
-            upstream: upstream(r).unwrap_or_default(),
-            has_access_control: r.bool().unwrap_or(false),
-            supports_early_commit: r.bool().unwrap_or(false),
-            history: fingerprint(r),
-        })
+        let heartbeat_timeout_ms = r.i64().ok()?;
+        let ensemble = ensemble(r)?;
+        let supports_transfer = r.bool().ok()?;
+        r.slice(1).ok()?;
+        let upstream = upstream(r)?;
+        r.slice(2).ok()?;
+        let history = fingerprint(r);
+        Some(Extension { heartbeat_timeout_ms, ensemble, supports_transfer, upstream, history })
     }
 }
 
@@ -104,7 +98,7 @@ fn upstream(r: &mut Reader<'_>) -> Option<Upstream> {
         logs_session_moves: r.bool().ok()?,
         detection_ms: r.i64().ok()?.max(0),
         refuses_on_request: r.bool().ok()?,
-        has_access_control: r.bool().unwrap_or(false),
+        has_access_control: r.bool().ok()?,
     })
 }
 
@@ -117,8 +111,6 @@ pub struct Status {
     pub digest_differs: bool,
     /// Whether the sender's tree contradicts the digest of its own snapshot. It abstains then.
     pub has_failed_check: bool,
-    /// Whether the sender looks for a leader and does not hear from a quorum.
-    pub is_isolated: bool,
     /// Whether the sender wants the receiver's status in return.
     pub wants_reply: bool,
     /// The sender's accepted epoch.
@@ -129,30 +121,23 @@ pub struct Status {
     pub ensemble: Option<EnsembleId>,
     /// Digests of the sender's tree at recent zxids, the newest first.
     pub digests: Vec<(Zxid, i64)>,
-    /// The sender's plaintext client port, or 0. Earlier releases end before this field.
+    /// The sender's plaintext client port, or 0.
     pub client_port: u16,
-    /// See [`Extension::has_access_control`].
-    pub has_access_control: bool,
-    /// See [`crate::integrity::Recovered::copy_of`]. Earlier releases end before this field.
+    /// See [`crate::integrity::Recovered::copy_of`].
     pub copy_of: Option<ServerId>,
-    /// Whether the sender's history has only sessions, and no node. Earlier releases end before
-    /// this field.
+    /// Whether the sender's history has only sessions, and no node.
     pub is_unused: bool,
-    /// Whether the sender knows [`super::Forwarding`]. Earlier releases end before this field.
-    pub supports_forwarding: bool,
-    /// `None` if the sender detects no stalls. Earlier releases end before this field.
+    /// `None` if the sender has heartbeats off.
     pub health: Option<Health>,
 }
 
 /// Whether a voter and its leader make progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Health {
-    /// The leader that keeps the sender waiting, or that it blames for having no leader.
-    pub accused: Option<ServerId>,
-    /// The leader that has lately not heard the sender.
-    pub unheard_by: Option<ServerId>,
+    /// The leader for which the sender waits in vain, or did until its last role ended.
+    pub waits_for: Option<ServerId>,
     /// Whether the sender has lately given way.
-    pub is_last_choice: bool,
+    pub has_given_way: bool,
     /// Whether the sender's process has lately stood still more than is normal.
     pub has_pauses: bool,
     /// Whether the sender has an established leader, or is one.
@@ -161,19 +146,19 @@ pub struct Health {
 
 impl Health {
     fn encode(&self, out: &mut Vec<u8>) {
-        for server in [self.accused, self.unheard_by] {
-            out.put_i64(server.map_or(-1, |server| server.0));
-        }
-        for flag in [self.is_last_choice, self.has_pauses, self.serves] {
+        out.put_i64(self.waits_for.map_or(-1, |server| server.0));
+        out.put_i64(-1); // no second complaint
+        for flag in [self.has_given_way, self.has_pauses, self.serves] {
             out.put_bool(flag);
         }
     }
 
     fn decode(r: &mut Reader<'_>) -> Option<Self> {
+        let waits_for = server(r)?;
+        server(r)?;
         Some(Health {
-            accused: Some(ServerId(r.i64().ok()?)).filter(|id| id.0 >= 0),
-            unheard_by: Some(ServerId(r.i64().ok()?)).filter(|id| id.0 >= 0),
-            is_last_choice: r.bool().ok()?,
+            waits_for,
+            has_given_way: r.bool().ok()?,
             has_pauses: r.bool().ok()?,
             serves: r.bool().ok()?,
         })
@@ -186,18 +171,20 @@ impl Status {
         match self.integrity {
             Integrity::Intact => out.put_u8(0),
             Integrity::New => out.put_u8(1),
-            Integrity::Joining => out.put_u8(2),
+            Integrity::Unsure => out.put_u8(2),
             Integrity::Uninitialized => out.put_u8(3),
-            Integrity::Damaged { had: None } => out.put_u8(4),
-            Integrity::Damaged { had: Some(had) } => {
-                out.put_u8(5);
-                put_history_end(had, out);
-            }
+            Integrity::Damaged { .. } | Integrity::Replaced { .. } => match self.integrity.lost() {
+                None => out.put_u8(4),
+                Some(lost) => {
+                    out.put_u8(5);
+                    put_history_end(lost, out);
+                }
+            },
         }
-        for flag in [self.digest_differs, self.has_failed_check, self.is_isolated, self.wants_reply]
-        {
-            out.put_bool(flag);
-        }
+        out.put_bool(self.digest_differs);
+        out.put_bool(self.has_failed_check);
+        out.put_bool(false); // not isolated
+        out.put_bool(self.wants_reply);
         out.put_i32(self.accepted.0 as i32);
         put_history_end(self.history_end, out);
         put_ensemble(self.ensemble, out);
@@ -207,13 +194,13 @@ impl Status {
             out.put_i64(*digest);
         }
         out.put_i32(self.client_port.into());
-        // The first and the last flag only keep their places: release 0.2.0 reads them.
-        for flag in [false, self.has_access_control, false] {
+        // The second flag says that the sender enforces users and roles.
+        for flag in [false, true, false] {
             out.put_bool(flag);
         }
         out.put_i64(self.copy_of.map_or(-1, |server| server.0));
         out.put_bool(self.is_unused);
-        out.put_bool(self.supports_forwarding);
+        out.put_bool(true); // forwards requests
         if let Some(health) = self.health {
             health.encode(out);
         }
@@ -224,30 +211,38 @@ impl Status {
         let integrity = match r.u8().ok()? {
             0 => Integrity::Intact,
             1 => Integrity::New,
-            2 => Integrity::Joining,
+            2 => Integrity::Unsure,
             3 => Integrity::Uninitialized,
-            5 => Integrity::Damaged { had: Some(history_end(r)?) },
+            5 => Integrity::of_lost(Some(history_end(r)?)),
             _ => Integrity::Damaged { had: None },
         };
-        Some(Status {
+        let (digest_differs, has_failed_check) = (r.bool().ok()?, r.bool().ok()?);
+        r.slice(1).ok()?;
+        let mut status = Status {
             integrity,
-            digest_differs: r.bool().ok()?,
-            has_failed_check: r.bool().ok()?,
-            is_isolated: r.bool().ok()?,
+            digest_differs,
+            has_failed_check,
             wants_reply: r.bool().ok()?,
             accepted: Epoch(u32::try_from(r.i32().ok()?).ok()?),
             history_end: history_end(r)?,
             ensemble: ensemble(r)?,
             digests: digests(r)?,
-            client_port: r.i32().ok().and_then(|port| port.try_into().ok()).unwrap_or(0),
-            has_access_control: r.slice(3).is_ok_and(|flags| flags[1] != 0),
-            // An earlier release does not remember whether it has taken a snapshot.
-            copy_of: Some(r.i64().map_or(UNKNOWN_SOURCE, ServerId)).filter(|id| id.0 >= 0),
-            is_unused: r.bool().unwrap_or(false),
-            supports_forwarding: r.bool().unwrap_or(false),
-            health: Health::decode(r),
-        })
+            client_port: r.i32().ok()?.try_into().unwrap_or(0),
+            ..Status::default()
+        };
+        r.slice(3).ok()?;
+        status.copy_of = server(r)?;
+        status.is_unused = r.bool().ok()?;
+        r.slice(1).ok()?;
+        status.health = Health::decode(r);
+        Some(status)
     }
+}
+
+/// The outer `None` is a message that ends too early.
+fn server(r: &mut Reader<'_>) -> Option<Option<ServerId>> {
+    let id = r.i64().ok()?;
+    Some((id >= 0).then_some(ServerId(id)))
 }
 
 fn put_history_end(history_end: HistoryEnd, out: &mut Vec<u8>) {
@@ -284,33 +279,30 @@ mod tests {
 
     #[test]
     fn a_status_is_read_whole_or_not_at_all() {
-        use Integrity::{Damaged, Intact, Joining, New, Uninitialized};
+        use Integrity::{Damaged, Intact, New, Replaced, Uninitialized, Unsure};
         let history_end = HistoryEnd { peer_epoch: 3, zxid: Zxid::new(3, 9) };
         let (unknown, known) = (Damaged { had: None }, Damaged { had: Some(history_end) });
+        let replaced = Replaced { recovery: Epoch(1 << 20) };
         for (at, integrity) in
-            [Intact, New, Joining, Uninitialized, unknown, known].into_iter().enumerate()
+            [Intact, New, Unsure, Uninitialized, unknown, known, replaced].into_iter().enumerate()
         {
             let status = Status {
                 integrity,
                 digest_differs: at == 0,
                 has_failed_check: at == 1,
-                is_isolated: at == 2,
                 wants_reply: at == 3,
                 accepted: Epoch(4),
                 history_end,
                 ensemble: ENSEMBLE.filter(|_| at > 0),
                 digests: vec![(Zxid::new(3, 8), -5); at],
                 client_port: 2181,
-                has_access_control: at == 3,
                 is_unused: at == 1,
-                supports_forwarding: at == 2,
                 copy_of: (at == 2).then_some(ServerId(0)),
                 health: None,
             };
             let health = Health {
-                accused: (at == 0).then_some(ServerId(0)),
-                unheard_by: (at == 4).then_some(ServerId(3)),
-                is_last_choice: at == 1,
+                waits_for: (at == 0).then_some(ServerId(0)),
+                has_given_way: at == 1,
                 has_pauses: at == 2,
                 serves: at == 3,
             };
@@ -322,7 +314,7 @@ mod tests {
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));
             assert!(
-                (0..bytes.len() - size_of::<i32>() - 5 * size_of::<bool>() - size_of::<i64>())
+                (0..bytes.len())
                     .all(|len| Status::decode(&mut Reader::new(&bytes[..len])).is_none())
             );
         }
@@ -334,15 +326,12 @@ mod tests {
             heartbeat_timeout_ms: 1400,
             ensemble: ENSEMBLE,
             supports_transfer: true,
-            supports_read_barrier: true,
             upstream: Upstream {
                 logs_session_moves: true,
                 detection_ms: 1400,
                 refuses_on_request: true,
                 has_access_control: true,
             },
-            has_access_control: true,
-            supports_early_commit: true,
             history: None,
         };
         let record = Some(RecordHash(u32::MAX));
@@ -356,15 +345,6 @@ mod tests {
         let mut bytes = Vec::new();
         extension.encode(&mut bytes);
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
-        let without = |len: usize| Extension::decode(&mut Reader::new(&bytes[..bytes.len() - len]));
-        let earlier = Extension { supports_early_commit: false, ..extension };
-        assert_eq!(without(1), Some(earlier));
-        let earlier =
-            Extension { upstream: Upstream::default(), has_access_control: false, ..earlier };
-        assert_eq!(without(13), Some(earlier));
-        let earlier = Extension { supports_read_barrier: false, ..earlier };
-        assert_eq!(without(14), Some(earlier));
-        assert_eq!(without(15), Some(Extension { supports_transfer: false, ..earlier }));
         bytes[0] ^= 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);
     }

@@ -171,10 +171,6 @@ fn a_future_voter_leads_only_with_a_later_history() {
 #[test]
 fn votes_are_resent_with_backoff() {
     let mut election = server_1();
-    // At the second timeout it finds itself isolated, and begins another round.
-    for _ in 0..2 {
-        election.handle(election.poll_timeout().unwrap(), Input::Timeout);
-    }
     drain(&mut election);
     let mut at = Vec::new();
     for _ in 0..12 {
@@ -273,53 +269,4 @@ fn zk1807_only_voters_are_told_without_asking() {
         });
         assert!(told.into_iter().all(|to| to <= 3), "{sent:?}");
     }
-}
-
-#[test]
-fn a_last_choice_is_elected_at_once_only_if_no_other_candidate_can_win() {
-    for (zxid, is_elected) in [(Zxid(9), true), (Zxid(5), false)] {
-        let mut election = server_1();
-        election.handle(1, Input::LinkUp(ServerId(2)));
-        election.handle(1, Input::LastChoices([ServerId(3)].into()));
-        let own_vote = |round| Notification { zxid, ..vote(ServerState::Looking, 3, round) };
-        assert_eq!(decided(&tell(&mut election, 3, own_vote(1))), None);
-        assert_eq!(election.round(), 1, "server 2 may still vote");
-        election.handle(1, Input::LinkDown(ServerId(2)));
-        let round = election.round();
-        let got = decided(&tell(&mut election, 3, own_vote(round)));
-        assert_eq!(got, is_elected.then_some((ServerState::Following, 3, 2)));
-    }
-}
-
-#[test]
-fn a_vote_from_just_before_the_end_of_a_role_ends_the_isolation() {
-    let mut election = server_1();
-    tell(&mut election, 2, vote(ServerState::Looking, 1, 1));
-    tell(&mut election, 3, vote(ServerState::Looking, 1, 1));
-    election.handle(1, Input::LinkDown(ServerId(3)));
-    tell(&mut election, 2, vote(ServerState::Looking, 2, 2));
-    election.handle(1, Input::Stop);
-    election.handle(1, Input::LostContact);
-    election.handle(1, Input::Start { history_end: history_end(1, 6) });
-    assert_eq!(decided(&drain(&mut election)), None);
-    let for_one = Notification { zxid: Zxid(6), ..vote(ServerState::Looking, 1, 2) };
-    assert_eq!(decided(&tell(&mut election, 2, for_one)), Some((ServerState::Leading, 1, 2)));
-}
-
-#[test]
-fn votes_from_before_the_end_of_a_role_do_not_hide_a_later_isolation() {
-    let config = ConfigText::new("version=0");
-    let mut election = Election::new(ServerId(1), Settings::default(), voters(5), config);
-    let history_end = history_end(1, 5);
-    election.handle(0, Input::Appointed { leader: ServerId(5), history_end: history_end.unwrap() });
-    for from in [3, 4] {
-        tell(&mut election, from, vote(ServerState::Looking, 5, 0));
-    }
-    election.handle(1, Input::Stop);
-    election.handle(1, Input::Start { history_end });
-    election.handle(401, Input::Timeout);
-    drain(&mut election);
-    let notification = vote(ServerState::Leading, 2, 9);
-    election.handle(402, Input::Notification { from: ServerId(2), notification });
-    assert_eq!(decided(&drain(&mut election)), Some((ServerState::Following, 2, 9)));
 }

@@ -3,7 +3,7 @@
 use proto::ServerId;
 use zab::member::{Input, Member, Output, Recovered, Settings};
 use zab::wire::{ConfigText, Notification};
-use zab::{Limits, ServerState, learner};
+use zab::{ServerState, learner};
 
 use super::leading::LAST;
 use super::{Upto, position, three_voters};
@@ -71,18 +71,6 @@ fn a_leader_that_looks_again_is_soon_given_up() {
     assert!(!follows_on([vote_of(2), vote_in_round(3, 2)]));
     assert!(follows_on([vote_of(2), vote_of(3)]), "it has not counted the votes yet");
     assert!(follows_on([vote_of(2), vote_in_round(2, 2)]));
-}
-
-#[test]
-fn one_attempt_that_takes_all_its_time_is_enough() {
-    let is_left_out_after = |ms| {
-        let mut member = follower([vote_of(2)]);
-        member.handle(ms, Input::Learner(learner::Input::Disconnected), &Upto(LAST));
-        member.handle(ms, drained(), &Upto(LAST));
-        member.election().is_excluded(LEADER)
-    };
-    assert!(!is_left_out_after(1000));
-    assert!(is_left_out_after(Limits::default().init_ms()));
 }
 
 #[test]

@@ -3,8 +3,7 @@ use proto::{ServerId, Zxid};
 use zab::disk::{DiskCommand, Durable};
 use zab::leader::{Closed, Ended, Input, Item, Leader, LearnerId, Output};
 use zab::wire::{
-    CUMULATIVE_ACKS_VERSION, ConfigText, Extension, FromLeader, FromLearner, LearnerInfo, Payload,
-    Upstream,
+    CUMULATIVE_ACKS_VERSION, ConfigText, FromLeader, FromLearner, LearnerInfo, Payload,
 };
 use zab::{Epoch, Limits, PeerMisbehaved};
 
@@ -441,69 +440,4 @@ fn the_acks_of_one_read_commit_in_one_step() {
     let mut got = script.feed(Input::Packets(A, acks));
     got.retain(|output| matches!(output, Output::Commit { .. }));
     assert_eq!(got, [Output::Commit { upto: Zxid::new(2, 3) }]);
-}
-
-fn oxkeeper() -> Extension {
-    Extension {
-        heartbeat_timeout_ms: 0,
-        ensemble: None,
-        supports_transfer: true,
-        supports_read_barrier: true,
-        upstream: Upstream::default(),
-        has_access_control: true,
-        supports_early_commit: true,
-        history: None,
-    }
-}
-
-fn introduce_as(
-    script: &mut Script,
-    learner: LearnerId,
-    server: i64,
-    extension: Option<Extension>,
-) {
-    script.feed(Input::Connected(learner));
-    let info = LearnerInfo { extension, ..info(server) };
-    script.hear(learner, FromLearner::FollowerInfo { accepted_epoch: Epoch(1), info });
-}
-
-/// A leader with `forceSnapshotSync`, whose first follower serves and whose second is synchronizing.
-fn forcing_after(first: Option<Extension>, first_last: Zxid) -> Script {
-    let mut script = Script::with(Limits { force_snapshot: true, ..Limits::default() });
-    introduce_as(&mut script, A, 1, first);
-    script.feed(Input::Durable(Durable::AcceptedEpoch(Epoch(2))));
-    script.hear(A, ack_epoch(1, first_last));
-    script.feed(Input::Durable(Durable::CurrentEpoch(Epoch(2))));
-    script.hear(A, ack(Zxid::new(2, 0)));
-    assert_eq!(script.leader.established(), Some(Epoch(2)));
-    introduce_as(&mut script, B, 2, Some(oxkeeper()));
-    script.hear(B, ack_epoch(1, LAST));
-    script
-}
-
-fn is_snapshot_forced_after(first: Option<Extension>, first_last: Zxid) -> bool {
-    forcing_after(first, first_last).leader.is_sending_snapshot(B)
-}
-
-#[test]
-fn a_forced_snapshot_waits_until_a_witness_has_checked_the_tree() {
-    assert!(is_snapshot_forced_after(Some(oxkeeper()), LAST));
-    assert!(
-        !is_snapshot_forced_after(Some(oxkeeper()), Zxid::ZERO),
-        "the first follower is a copy"
-    );
-    assert!(!is_snapshot_forced_after(None, LAST), "the first follower runs Java");
-}
-
-#[test]
-fn a_voter_that_never_installed_its_forced_snapshot_is_still_a_witness() {
-    let mut script = forcing_after(Some(oxkeeper()), LAST);
-    assert!(script.leader.is_sending_snapshot(B));
-    // Both followers connect again, so that none serves.
-    script.now_ms += Limits::default().tick_ms + 1;
-    let (first, second) = (LearnerId(3), LearnerId(4));
-    introduce_as(&mut script, first, 1, Some(oxkeeper()));
-    introduce_as(&mut script, second, 2, Some(oxkeeper()));
-    let got = script.hear(second, ack_epoch(1, LAST));
-    assert!(got.contains(&to(second, FromLeader::Diff { zxid: LAST })), "{got:?}");
 }

@@ -1,7 +1,6 @@
 //! Leader and learner, one message at a time: what may leave only after what.
 
 mod any_packets;
-mod bringing_data;
 mod connecting;
 mod joining;
 mod leading;

@@ -6,7 +6,7 @@ use zab::ServerState::{self, Following, Leading, Looking};
 use zab::disk::Durable;
 use zab::election::HistoryEnd;
 use zab::integrity::{Cause, EnsembleId, RepairReason};
-use zab::member::{Input, Member, Recovered, Settings};
+use zab::member::{Input, Member, Output, Recovered, Settings};
 use zab::wire::{ConfigText, Notification, Status};
 use zab::{Epoch, Recovery};
 
@@ -89,4 +89,24 @@ fn recovered_files_without_an_id_do_not_take_over_a_known_ensemble() {
         }
         assert_eq!(member.learner().is_some(), origin.is_some());
     }
+}
+
+#[test]
+fn a_recovery_binds_only_when_the_listed_address_confirms_it() {
+    let from = ServerId(3);
+    let own = Some(EnsembleId { value: u64::MAX, is_confirmed: true });
+    let recovery = Recovery::after(own, Epoch(1), 0).unwrap();
+    let mut recovered = vote(Leading, i64::from(recovery.epoch().0) + 1, 0);
+    recovered.status.as_mut().unwrap().ensemble = Some(recovery.ensemble());
+    let mut member = old_member(None);
+    let mut outputs_after = |input| {
+        member.handle(0, input, &Upto(LAST));
+        Vec::from_iter(std::iter::from_fn(|| member.poll_output()))
+    };
+    let announced = outputs_after(Input::Notification { from, notification: recovered.clone() });
+    assert!(announced.contains(&Output::Confirm(from)) && !announced.contains(&Output::Drain));
+    assert_eq!(outputs_after(Input::Confirmed { from, notification: vote(Following, 1, 0) }), []);
+    assert!(
+        outputs_after(Input::Confirmed { from, notification: recovered }).contains(&Output::Drain)
+    );
 }

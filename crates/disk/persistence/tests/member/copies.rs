@@ -31,7 +31,7 @@ fn a_copy_starts_and_knows_that_it_may_have_forgotten() {
             let (member, alone) = (with_zeros(upto, copied), with_zeros(upto, copied));
             for _ in 0..2 {
                 let (_, recovered, last) = start(&member);
-                assert_eq!((recovered.integrity, last), (Integrity::New, Zxid::new(1, 3)));
+                assert_eq!((recovered.integrity, last), (Integrity::Unsure, Zxid::new(1, 3)));
                 assert_eq!(recovered.position.accepted, Epoch(1));
                 assert_eq!(
                     files(&alone).open_standalone().unwrap().loaded.restored.last_zxid,
@@ -43,14 +43,37 @@ fn a_copy_starts_and_knows_that_it_may_have_forgotten() {
 }
 
 #[test]
-fn the_same_loss_in_the_original_is_damage() {
+fn the_same_loss_in_the_original_stops_only_a_standalone_server() {
     let vfs = with_zeros(usize::MAX, &[]);
-    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+    assert!(files(&vfs).open_standalone().is_err());
+    assert_eq!(start(&vfs).1.integrity, Integrity::Unsure);
+}
+
+#[test]
+fn a_log_that_ends_early_ranks_by_its_last_record() {
+    let (vfs, mut disk) = ten_writes();
+    disk.execute(StorageCommand::CurrentEpoch(Epoch(5))).unwrap();
+    zero_log_from(&vfs, 200);
+    for _ in 0..2 {
+        let Recovered { position, integrity, .. } = start(&vfs).1;
+        assert_eq!((integrity, position.accepted), (Integrity::Unsure, Epoch(5)));
+        assert_eq!(position.current, Epoch(1));
+    }
+}
+
+#[test]
+fn the_copy_of_a_stopped_server_must_be_complete() {
+    let (vfs, disk) = ten_writes();
+    disk.close(Zxid::ZERO);
+    [STATE, SNAPSHOT, LOG].iter().for_each(|path| replace_by_copy(&vfs, path));
+    assert_eq!(start(&vfs.crash(Crash::KeepAll)).1.integrity, Integrity::Intact);
+    zero_log_from(&vfs, 200);
+    assert!(files(&vfs).open_standalone().is_err());
 }
 
 #[test]
 fn overwritten_files_are_a_copy_only_if_they_lack_their_end() {
-    for (upto, expected) in [(200, Integrity::Intact), (usize::MAX, Integrity::New)] {
+    for (upto, expected) in [(200, Integrity::Intact), (usize::MAX, Integrity::Unsure)] {
         let vfs = with_zeros(upto, &[]);
         vfs.put(SNAPSHOT, &vfs.read(SNAPSHOT).unwrap());
         assert_eq!(start(&vfs).1.integrity, expected);
@@ -59,27 +82,29 @@ fn overwritten_files_are_a_copy_only_if_they_lack_their_end() {
 }
 
 #[test]
-fn other_files_are_a_copy_however_far_they_reach() {
+fn a_complete_copy_votes_but_is_no_witness() {
     let recovered = start(&with_zeros(200, &[SNAPSHOT, LOG])).1;
-    assert_eq!(recovered.integrity, Integrity::New);
+    assert_eq!(recovered.integrity, Integrity::Intact);
     assert!(recovered.copy_of.is_some());
 }
 
 #[test]
 fn a_backup_is_recognized_over_the_files_of_a_stopped_server() {
-    let (vfs, disk) = ten_writes();
+    let (vfs, mut disk) = ten_writes();
+    disk.checkpoint(Zxid::ZERO);
     let backup = vfs.read(STATE).unwrap();
     disk.close(Zxid::ZERO);
     vfs.put(STATE, &backup);
-    assert_eq!(start(&vfs).1.integrity, Integrity::New);
+    zero_log_from(&vfs, 200);
+    assert!(files(&vfs).open_standalone().is_ok());
 }
 
 #[test]
 fn a_copy_that_has_started_is_an_original() {
     let vfs = with_zeros(usize::MAX, &[STATE]);
-    start(&vfs);
+    files(&vfs).open_standalone().unwrap();
     zero_log_from(&vfs, 100);
-    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+    assert!(files(&vfs).open_standalone().is_err());
 }
 
 #[test]
@@ -106,13 +131,13 @@ fn touched_and_without_newest_log() -> MemVfs {
 fn earlier_logs_in_place_of_all_are_a_restore() {
     let vfs = touched_and_without_newest_log();
     replace_by_copy(&vfs, LOG);
-    assert_eq!(start(&vfs).1.integrity, Integrity::New);
+    assert!(files(&vfs).open_standalone().is_ok());
 }
 
 #[test]
 fn another_owner_does_not_hide_a_deleted_log() {
     let vfs = touched_and_without_newest_log();
-    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+    assert!(files(&vfs).open_standalone().is_err());
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! A member's disk when it is full, new, lost or damaged.
 
 mod copies;
-mod older_logs;
 mod snapshots;
 
 use std::sync::Arc;
@@ -105,13 +104,15 @@ fn damaged_files_stay_as_they_are_until_a_leader_replaces_them() {
     let (vfs, disk) = ten_writes();
     disk.close(Zxid::ZERO);
     let intact = vfs.read(LOG).unwrap();
-    zero_log_from(&vfs, 300);
-    let had = Some(HistoryEnd { peer_epoch: 1, zxid: Zxid::new(1, 10) });
+    let mut damaged = intact.clone();
+    damaged[190] ^= 1;
+    vfs.put(LOG, &damaged);
+    let had = Some(HistoryEnd::of_record(Zxid::new(1, 3)));
     assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had });
     vfs.put(LOG, &intact);
-    assert_eq!(start(&vfs).1.integrity, Integrity::Intact, "the volume was only not mounted");
+    assert_eq!(start(&vfs).1.integrity, Integrity::Intact, "the fault was only in the reading");
 
-    let damaged = zero_log_from(&vfs, 300);
+    vfs.put(LOG, &damaged);
     let (mut disk, ..) = start(&vfs);
     disk.execute(StorageCommand::Truncate { to: Zxid::ZERO, reload: false }).unwrap();
     // An interrupted repair does not push the copy out.
@@ -246,7 +247,7 @@ fn a_log_that_is_gone_is_noticed_right_after_its_first_write() {
     vfs.remove(LOG.as_ref()).unwrap();
     let refusal = files(&vfs).open_standalone().err().unwrap().to_string();
     assert!(refusal.contains("is the volume of dataLogDir mounted?"), "{refusal}");
-    assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None });
+    assert!(!start(&vfs).1.integrity.may_vote());
 }
 
 /// A member that crashes before the state file knows where epoch 1 ends. The next epoch begins
@@ -272,7 +273,8 @@ fn a_deleted_end_of_an_epoch_is_noticed_although_a_crash_left_it_unrecorded() {
             assert_eq!(start(&vfs).1.integrity, Integrity::Intact);
         }
         vfs.remove(LOG.as_ref()).unwrap();
-        assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had: None }, "{has_restarted}");
+        let had = Some(HistoryEnd::default());
+        assert_eq!(start(&vfs).1.integrity, Integrity::Damaged { had }, "{has_restarted}");
     }
 }
 
@@ -411,7 +413,7 @@ fn a_digest_that_does_not_fit_is_reported_and_no_reason_not_to_start() {
 
 #[test]
 fn a_new_server_that_needs_all_voters_assumes_that_the_ensemble_exists() {
-    for (needs_all_voters, expected) in [(false, Integrity::New), (true, Integrity::Joining)] {
+    for (needs_all_voters, expected) in [(false, Integrity::New), (true, Integrity::Unsure)] {
         let options = MemberOptions { needs_all_voters, ..MemberOptions::default() };
         let mut files = files(&MemVfs::new());
         files.recovery.db_autocreate = true;

@@ -11,7 +11,7 @@
 //! | there is none | none | empty: zxid 0 with `initialize` or `db.autocreate`, else -1 |
 //!
 //! The result must reach as far as the [state file](crate::State) records, or it is refused:
-//! [`RecoveryError::EndIsMissing`]. That does not hold for a [copy](Provenance).
+//! [`RecoveryError::EndIsMissing`]. That does not hold for a [copy](Provenance) of a running server.
 
 mod cleanup;
 mod error;
@@ -121,7 +121,7 @@ impl Recovery<'_> {
         let epochs = EpochStore::new(Arc::clone(self.vfs), &dir).files()?;
         self.provenance = file.provenance(self.dirs, &state, &epochs)?;
         // If Java has gone on to a later epoch, its leader may have truncated the history.
-        if self.provenance != Provenance::Copied && !state.is_outdated_by(&epochs) {
+        if !self.provenance.is_foreign_to(&state) && !state.is_outdated_by(&epochs) {
             self.recorded = state;
         }
         Ok(())
@@ -130,7 +130,10 @@ impl Recovery<'_> {
     /// Runs before any truncation: what looks like a torn write may be damage.
     fn check_end(&self, reached: Zxid) -> Result<(), RecoveryError> {
         let (dir, recorded) = (self.dirs.log_dir(), self.recorded.durable);
-        if reached >= recorded || self.provenance != Provenance::Original {
+        if reached >= recorded
+            || self.options.may_end_early
+            || self.provenance == Provenance::Uncertain
+        {
             return Ok(());
         }
         let has_logs = !names::logs(&**self.vfs, &dir)?.is_empty();

@@ -9,6 +9,9 @@ pub struct RecoveryOptions {
     pub trust_empty: bool,
     /// `zookeeper.db.autocreate`: no files at all mean an empty tree, not a lost one.
     pub db_autocreate: bool,
+    /// Whether the logs may end before what the state file has recorded, because other voters can
+    /// supply the rest.
+    pub may_end_early: bool,
     /// `zookeeper.testingonly.initialZxid`: an epoch may begin after this counter.
     pub initial_counter: u32,
     /// How snapshots are written: `snapshot.0` for an empty tree, and one from a leader.
@@ -24,6 +27,7 @@ impl Default for RecoveryOptions {
         RecoveryOptions {
             trust_empty: false,
             db_autocreate: true,
+            may_end_early: false,
             initial_counter: 0,
             snapshot: SnapshotOptions::default(),
             digest_enabled: true,

@@ -15,7 +15,7 @@ impl Recovery<'_> {
         let has_predecessor = snapshot.is_some();
         let mut replayed = Replayed { last: after, has_predecessor, ..Replayed::default() };
         let mut chain = LogChain::open(&**self.vfs, &self.dirs.log_dir(), after)?;
-        chain.set_is_copy(self.provenance == Provenance::Copied);
+        chain.set_is_copy(matches!(self.provenance, Provenance::Copied | Provenance::Replaced));
         let strays = chain.strays().iter();
         self.notes.extend(strays.map(|log| Note::IgnoredStray { path: log.path.clone() }));
         let mut is_sorted = false;

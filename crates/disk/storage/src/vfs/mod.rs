@@ -89,6 +89,11 @@ pub trait Vfs: Send + Sync + fmt::Debug {
     fn remove_dir(&self, dir: &Path) -> io::Result<()>;
     /// Makes creates, renames and removes in `dir` durable.
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
+    /// Makes a file and its name durable soon, perhaps after the call has returned. It is for copies
+    /// of what is durable elsewhere, so a later failure is not reported.
+    fn sync_later(&self, path: &Path) -> io::Result<()> {
+        sync_with_name(self, path)
+    }
     /// Takes the advisory lock of the file `path` (created if missing) and writes `holder` into
     /// it. The lock ends when the returned value is dropped or the process dies.
     fn lock(&self, path: &Path, holder: &str) -> io::Result<Lock>;
@@ -127,6 +132,11 @@ pub trait VfsFile: Send + fmt::Debug {
     }
     /// A hint: this part is not read again soon, and need not stay in the page cache.
     fn uncache(&self, _part: Range<u64>) {}
+}
+
+fn sync_with_name(vfs: &(impl Vfs + ?Sized), path: &Path) -> io::Result<()> {
+    vfs.open(path, OpenMode::Write)?.sync_data()?;
+    path.parent().map_or(Ok(()), |dir| vfs.sync_dir(dir))
 }
 
 /// Moves what is unread to the front of `buf`, which then has at least `len` bytes.

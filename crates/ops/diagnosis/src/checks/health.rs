@@ -5,12 +5,11 @@ use crate::finding::{Problem, Severity};
 
 const READ_EVENTS: &str = "The log and `oxkeeper events` give the time and the cause.";
 
-/// Followers that refuse clients now.
-pub(super) fn shedding(evidence: &Evidence) -> Vec<Problem> {
-    const WHAT: &str = "its process often stands still, so it refuses clients";
-    const FIX: &str = "Raise its CPU limit, stop its swapping, or take load off its host. It then \
-         accepts clients again by itself.";
-    let servers = evidence.servers.iter().filter(|server| count(server, "is_shedding").is_some());
+/// Members whose process stands still for over a third of the time.
+pub(super) fn starved(evidence: &Evidence) -> Vec<Problem> {
+    const WHAT: &str = "its process often stands still";
+    const FIX: &str = "Raise its CPU limit, stop its swapping, or take load off its host.";
+    let servers = evidence.servers.iter().filter(|server| count(server, "is_starved").is_some());
     servers.map(|server| problem(evidence, server, Severity::Risk, WHAT).fix(FIX)).collect()
 }
 
@@ -18,7 +17,7 @@ pub(super) fn shedding(evidence: &Evidence) -> Vec<Problem> {
 pub(super) fn gave_way(evidence: &Evidence) -> Vec<Problem> {
     let decisions = [
         ("gave_way_count", "it has given way because it made no progress or was starved"),
-        ("stalled_leaders_count", "it has left a leader that made no progress or did not hear it"),
+        ("stalled_leaders_count", "it has left a leader that made no progress"),
     ];
     let mut found = Vec::new();
     for server in &evidence.servers {

@@ -129,7 +129,7 @@ pub static CHECKS: &[Check] = &[
         repairs::awaited_repairs,
         "It neither serves nor votes until it is repaired.",
     ),
-    check("starved", health::shedding, "The other servers have all its clients."),
+    check("starved", health::starved, "Its clients wait during each pause."),
     check("gave-way", health::gave_way, "A disk, host or link that has stalled may do so again."),
     check("repaired", repairs::repairs, "A disk that has damaged data once may do so again."),
     check(

@@ -134,7 +134,7 @@ fn one_server() {
         ("read-only", "conf", |site| alone(site, &[("srvr", srvr("read-only", 5))])),
         ("words-off", "srvr", |site| alone(site, &[("srvr", srvr("standalone", 5))])),
         ("digest-alarm", "mntr", |site| with_metrics(site, "digest_mismatches_count=3")),
-        ("starved", "mntr", |site| with_metrics(site, "is_shedding=1")),
+        ("starved", "mntr", |site| with_metrics(site, "is_starved=1")),
         ("gave-way", "mntr", |site| with_metrics(site, "gave_way_count=2")),
         ("gave-way", "mntr", |site| with_metrics(site, "stalled_leaders_count=1")),
         ("repaired", "mntr", |site| with_metrics(site, "data_repairs=1")),

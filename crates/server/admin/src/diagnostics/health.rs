@@ -25,9 +25,6 @@ pub(crate) async fn ready(State(admin): State<Arc<Admin>>) -> (StatusCode, Strin
         control::State::Serving if server.status().is_log_disk_full() => {
             "not ready: the disk of the transaction log is full; reads are served, writes wait\n"
         }
-        control::State::Serving if server.status().is_shedding() => {
-            "not ready: this server's process is starved, and the other servers are not\n"
-        }
         control::State::Serving => return (StatusCode::OK, "ok\n".to_owned()),
     };
     let is_electing = server.status().state() == control::State::Electing;

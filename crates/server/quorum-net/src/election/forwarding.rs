@@ -77,9 +77,7 @@ impl Forwards {
     pub(super) fn observe(&self, event: &ElectionEvent) {
         match event {
             ElectionEvent::Notification { from, notification } => {
-                let status = notification.status.as_ref();
-                let supports = status.is_some_and(|status| status.supports_forwarding);
-                self.lock().supports.insert(*from, supports);
+                self.lock().supports.insert(*from, notification.status.is_some());
             }
             ElectionEvent::LinkDown(server) => drop(self.lock().supports.remove(server)),
             _ => {}

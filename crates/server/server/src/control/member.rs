@@ -26,6 +26,8 @@ pub struct MemberView {
     pub epoch: Epoch,
     /// Whether its data is trusted, so that it may vote.
     pub is_trusted: bool,
+    /// Whether its process stands still for over a third of the time.
+    pub is_starved: bool,
     /// The current leader, which may be this server.
     pub leader: Option<ServerId>,
     /// `None` unless this server is the leader or an observer master.
@@ -89,6 +91,7 @@ impl ServerHandle {
                 zab_state: member.zab_state(),
                 epoch: member.current_epoch(),
                 is_trusted: member.is_trusted(),
+                is_starved: member.is_starved(),
                 leader: match &leading {
                     Some(_) => me,
                     None => member.learner().map(|(_, leader)| leader),

@@ -16,6 +16,7 @@ use zab::leader::{Item, LearnerId};
 use zab::wire::{FromLeader, FromLearner, Transfer};
 use zab::{learner, member};
 
+use super::confirm::Confirmations;
 use super::election::open_election_port;
 use super::heartbeats::{HeartbeatRepeater, Receiver};
 use super::history::History;
@@ -50,6 +51,7 @@ pub(crate) struct Links {
     election: RwLock<Arc<ElectionPort>>,
     failures: FailureSink,
     heartbeats: HeartbeatRepeater,
+    confirmations: Confirmations,
     names: Arc<LearnerNames>,
     role: Mutex<Role>,
     commands: Mailbox<Command>,
@@ -84,6 +86,7 @@ enum Command {
     ListenForObservers,
     Drain,
     Reconfigure(Box<View>),
+    Confirm(ServerId),
     Stop,
 }
 
@@ -122,6 +125,7 @@ impl Links {
             election,
             failures,
             heartbeats,
+            confirmations: Confirmations::default(),
             names,
             role,
             commands,
@@ -154,6 +158,10 @@ impl Links {
                         self.history.log_thread.push(LogMessage::Drain);
                     }
                     Command::Reconfigure(view) => self.apply_view(&view),
+                    Command::Confirm(server) => {
+                        let election = self.topology().election(&self.shared.config);
+                        self.confirmations.ask(election, server, self.core.clone());
+                    }
                     Command::Stop => {
                         // Close the election port first, so that the next election does not wait
                         // for this server's vote.
@@ -384,6 +392,7 @@ impl QuorumSink for Links {
         match output {
             Output::Notify { to, notification } => self.election().notify(to, notification),
             Output::Reconnect => self.election().reconnect(),
+            Output::Confirm(server) => self.commands.push(Command::Confirm(server)),
             Output::Lead => self.commands.push(Command::Lead),
             Output::Follow { leader, backoff_ms } => {
                 let backoff = Duration::from_millis(backoff_ms.unsigned_abs());

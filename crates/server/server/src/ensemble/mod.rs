@@ -9,6 +9,7 @@
 //! Invariant: a role's connections are closed and their threads joined before the log thread is
 //! drained; only then can the next role begin.
 
+mod confirm;
 mod dynamic_config;
 mod election;
 mod heartbeats;

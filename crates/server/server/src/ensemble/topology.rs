@@ -142,13 +142,14 @@ impl Topology {
         self.tls.as_ref()
     }
 
-    /// The peer's settings. `new_ensemble_id` is random, for an ensemble that has no id yet.
+    /// The peer's settings. `random` gives the id of an ensemble that has none yet.
     pub(crate) fn peer(
         &self,
         config: &Config,
         recovered: Recovered,
-        new_ensemble_id: u64,
+        random: u64,
     ) -> EnsembleSettings {
+        let new_ensemble_id = zab::integrity::EnsembleId::value_from(random);
         EnsembleSettings {
             me: self.me,
             member: member::Settings { new_ensemble_id, ..member_settings(config) },
@@ -309,7 +310,6 @@ pub(super) fn member_settings(config: &Config) -> member::Settings {
             snap_syncs_max: tuning.snap_syncs_max.unwrap_or(defaults.limits.snap_syncs_max),
             diff_syncs_max: tuning.diff_syncs_max.unwrap_or(defaults.limits.diff_syncs_max),
             force_snapshot: tuning.force_snapshot_sync,
-            spare_witnesses: config.tree.digest,
             heartbeat_timeout_ms: config.extensions.heartbeat_timeout_ms,
             stall_detection: config.extensions.stall_detection,
             initial_counter: tuning.initial_zxid_counter,

@@ -119,7 +119,7 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
             log_event!(events, Role, Info, "This server no longer commits alone")
         }
         Notice::FollowingEnded(why) => {
-            if let zab::learner::Ended::LeaderStalled | zab::learner::Ended::Unheard = why {
+            if let zab::learner::Ended::LeaderStalled = why {
                 metrics.count(Counter::StalledLeadersCount, 1);
             }
             warn!("Stopped following the leader: {why}");
@@ -180,7 +180,7 @@ fn not_kept(reason: NotKept) -> (Counter, &'static str) {
         ),
         NotKept::Timeout => (
             Counter::ConnectionsNotKeptTimeout,
-            "no quorum answers, or no leader was found within oxkeeper.heartbeatTimeoutMs",
+            "this server is out of contact with a quorum, or no leader was found in time",
         ),
         NotKept::ReadOnly => (Counter::ConnectionsNotKeptReadOnly, "read-only mode begins"),
         NotKept::TimeoutChanged => (
@@ -240,14 +240,18 @@ fn of_member(metrics: &Metrics, events: &Events, status: &Status, notice: &membe
             let by_id = |id| format!("server {id}");
             status.set_wait_reason(Some(waiting_text(&by_id, absent, abstaining, foreign)));
         }
-        member::Notice::KeepsData { leader } => {
+        member::Notice::StaysOut { others } => {
+            let others = Vec::from_iter(others.iter().map(ToString::to_string)).join(", ");
             let text = format!(
-                "Not following server {leader}: it leads an ensemble that has never had a node, and \
-                 would replace the data of this server. Before a client connects, start every voter, and \
-                 upgrade those that run Java or an earlier release. Otherwise this data is set aside"
+                "This server stays out of another ensemble, that of server {others}, and keeps its \
+                 files. Decide which data is right. On each server with the wrong data, stop it, \
+                 run `mv version-2 version-2.old` in its dataDir and dataLogDir, and start it"
             );
-            log_event!(events, Election, Warning, "{text}");
+            log_event!(events, Election, Error, "{text}");
             status.set_wait_reason(Some(text));
+        }
+        member::Notice::Ignores(from, why) => {
+            info!("Ignoring the vote of {}: {why}", server(members, *from))
         }
         member::Notice::Supports { candidate, zxid } => info!(
             "No absent voter can have more, and {} has the best history, up to {zxid}: voting for it",
@@ -267,18 +271,9 @@ fn of_member(metrics: &Metrics, events: &Events, status: &Status, notice: &membe
                 events,
                 Election,
                 Warning,
-                "This server gives way, and is the last choice in elections for {} s: {why}",
+                "This server gives way, and stands last in elections for {} s: {why}",
                 member::HOLD_DOWN_MS / 1000
             );
-        }
-        member::Notice::Shedding(is_shedding) => {
-            status.set_shedding(*is_shedding);
-            if *is_shedding {
-                let why = member::Sickness::Starved;
-                log_event!(events, Role, Warning, "This server closes its clients: {why}");
-            } else {
-                log_event!(events, Role, Info, "This server accepts clients again");
-            }
         }
         member::Notice::Removed => info!(
             "This observer is no longer in the server list: closing its clients once they are answered"
@@ -323,28 +318,22 @@ fn waiting_text(
         |servers: &[ServerId]| servers.iter().map(|id| name(*id)).collect::<Vec<_>>().join(", ");
     let reason = |(id, integrity): &(ServerId, Integrity)| match integrity {
         Integrity::Damaged { .. } => format!("server {id} has damaged data"),
+        Integrity::Replaced { .. } => format!("server {id} has data from before a recovery"),
         Integrity::Uninitialized => format!("server {id} is empty and db.autocreate is false"),
-        _ => format!("server {id} is empty, new or restored, and may have lost writes"),
+        _ => format!("server {id} is empty or its log ends early, so it may have lost writes"),
     };
     let mut reasons: Vec<String> = abstaining.iter().map(reason).collect();
     if !foreign.is_empty() {
         reasons.push(format!("{} have data of different ensembles", list(foreign)));
     }
     let reasons = reasons.join("; ");
-    let next_step = match (absent.is_empty(), abstaining.is_empty()) {
-        (_, true) => {
-            "If that lasts, stop the server with the wrong data and move its version-2 away"
-        }
-        (true, false) => {
-            "All voters are present, so acknowledged writes may be lost. Restore a backup, or stop \
-             a server that abstains and run `oxkeeper accept-data-loss` there. If the ensemble was \
-             recovered on other hosts, run `oxkeeper member recover` instead"
-        }
-        (false, false) => {
-            "If that data is permanently lost, stop a server that abstains and run `oxkeeper \
+    let next_step = if absent.is_empty() {
+        "All voters are present, but the best history cannot be used as it is. `oxkeeper \
+             member recover` shows how far each goes, and continues from the one that you choose"
+    } else {
+        "If that data is permanently lost, stop a server that abstains and run `oxkeeper \
              accept-data-loss` there. If most hosts are lost, or the ensemble was recovered from \
              that, run `oxkeeper member recover`"
-        }
     };
     if absent.is_empty() {
         format!("No leader can be elected: {reasons}. {next_step}")

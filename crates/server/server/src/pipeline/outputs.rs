@@ -7,7 +7,7 @@ use proto::Zxid;
 use queues::Mailbox;
 use zab::ServerState;
 use zab::leader::{Item, LearnerId};
-use zab::member::Notice::{Removed, Shedding};
+use zab::member::Notice::Removed;
 use zab::wire::FromLearner;
 
 use super::messages::LogMessage;
@@ -77,7 +77,7 @@ impl Outputs {
                 Output::SnapshotEnded(ended) => self.snapshots.discard(ended),
                 Output::Notice(notice) => {
                     notices::report(&notice, &shared.metrics, &shared.events, &shared.status);
-                    if let Notice::Member(Shedding(true) | Removed) = notice {
+                    if let Notice::Member(Removed) = notice {
                         self.clients.shed_all();
                     }
                 }

@@ -3,7 +3,6 @@
 //!
 //! Reading a history repairs what a crash has left, so plans are made on an overlay of the files.
 
-mod clock;
 mod plan;
 mod survivor;
 
@@ -17,11 +16,11 @@ use storage::{DirsError, DirsLock};
 use zab::Epoch;
 
 pub use self::plan::{Plan, Refusal, Source};
-pub use self::survivor::{NoStatus, Survivor};
+pub use self::survivor::Survivor;
 use crate::ensemble::Topology;
 use crate::pipeline::recovery;
-use crate::settings;
 use crate::start::StartError;
+use crate::{epoch_clock, settings};
 
 /// What it takes to let a stopped server continue with its remaining history. The server cannot start
 /// while this exists.
@@ -69,8 +68,10 @@ pub struct Survey<'a> {
     lock: Option<DirsLock>,
     /// The member on this host.
     pub me: ServerId,
-    /// The member on this host and the others that accept a connection, by id.
+    /// The member on this host and the others that answer, by id.
     pub survivors: Vec<Survivor>,
+    /// The addresses that accept a connection and send no vote, as a proxy before a lost server does.
+    pub unanswered: Vec<(ServerId, std::io::Error)>,
 }
 
 impl<'a> Survey<'a> {
@@ -94,9 +95,15 @@ impl<'a> Survey<'a> {
             }
             Err(error) => return Err(error.into()),
         };
-        survivors.extend(Survivor::ask_all(&election));
+        let mut unanswered = Vec::new();
+        for (id, answer) in Survivor::ask_all(&election) {
+            match answer {
+                Ok(survivor) => survivors.extend(survivor),
+                Err(error) => unanswered.push((id, error)),
+            }
+        }
         survivors.sort_by_key(|survivor| survivor.id);
-        Ok(Survey { config, lock, me, survivors })
+        Ok(Survey { config, lock, me, survivors, unanswered })
     }
 
     /// Whether this member runs, so that no plan can be carried out.
@@ -124,7 +131,7 @@ impl<'a> Survey<'a> {
         match plan.source {
             Source::ThisServer => {
                 let count = self.config.ensemble.membership.members.len();
-                clock::wait_for(plan.recovery.epoch(), count);
+                epoch_clock::wait_for(plan.recovery.epoch(), count);
                 files.lead_recovery(plan.recovery)?;
             }
             Source::Recovered(server) => files.join_recovery(server, plan.recovery)?,

@@ -10,7 +10,8 @@ use thiserror::Error;
 use zab::wire::Status;
 use zab::{Epoch, Recovery};
 
-use super::{Survivor, clock};
+use super::Survivor;
+use crate::epoch_clock;
 
 /// What a recovery does to this server.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +40,7 @@ pub enum Refusal {
     #[error(
         "the old quorum still answers, so there is nothing to recover. Start this server if it is \
          stopped; `oxkeeper member replace` replaces a lost one. If the others have only just \
-         failed, try again; if they hang, stop them"
+         failed, try again"
     )]
     QuorumAnswers,
     /// A server may have more data, and cannot take part.
@@ -103,10 +104,7 @@ pub(super) fn choose(
         let theirs = known_status(other)?;
         let is_newer = (theirs.history_end > own.history_end || own.history_end.zxid == Zxid::ZERO)
             && ![Zxid::ZERO, own.history_end.zxid].contains(&theirs.history_end.zxid);
-        // The files of a server that an earlier recovery has stopped are whole.
-        let is_comparable =
-            theirs.integrity.has_usable_history() || other.awaited_recovery().is_some();
-        if is_newer && is_comparable && !this.disputes(other) {
+        if is_newer && !this.disputes(other) {
             return Err(Refusal::Behind(other.id));
         }
         highest = highest.max(theirs.accepted).max(other.awaited_recovery().unwrap_or_default());
@@ -117,7 +115,7 @@ pub(super) fn choose(
     }
     let index = old.list().members.keys().position(|id| *id == me).ok_or(Refusal::NotListed)?;
     let recovery = Recovery::after(id, highest, index).ok_or(Refusal::EpochOverflow(highest))?;
-    let floor = clock::next_epoch(SystemTime::now(), index, old.list().members.len());
+    let floor = epoch_clock::next_epoch(SystemTime::now(), index, old.list().members.len());
     let recovery = recovery.not_before(floor);
     let mut list = ensemble.membership.clone();
     let survives = |id| survivors.iter().any(|survivor| survivor.id == id);
@@ -133,12 +131,12 @@ pub(super) fn choose(
 }
 
 fn known_status(survivor: &Survivor) -> Result<&Status, Refusal> {
-    survivor.status.as_ref().map_err(|_| Refusal::UnknownHistory(survivor.id))
+    survivor.status.as_ref().ok_or(Refusal::UnknownHistory(survivor.id))
 }
 
 /// The plan to follow `other`, if that server has been recovered and this one has not.
 fn join(own_list: &Membership, own: &Status, other: &Survivor) -> Option<Plan> {
-    let recovery = Recovery::of(other.status.as_ref().ok()?.ensemble)?;
+    let recovery = Recovery::of(other.status.as_ref()?.ensemble)?;
     let is_new = own.ensemble.is_none() && own.accepted < recovery.epoch();
     if !is_new && !recovery.replaces(own.ensemble, own.accepted) {
         return None;

@@ -13,6 +13,7 @@ use super::error::StartError;
 use super::system::{join, random_seed, spawn};
 use crate::clients::Clients;
 use crate::ensemble::{History, Links, Topology, ViewStore};
+use crate::epoch_clock;
 use crate::failure::{FailureSink, guarded};
 use crate::pipeline::{
     Core, CoreHandle, DurableZxid, LogMessage, LogThread, MemberLog, Outputs, QuorumSink,
@@ -59,24 +60,35 @@ impl PipelineBuilder {
     pub(super) fn start(self, topology: Option<Topology>) -> Result<Pipeline, StartError> {
         let started = Instant::now();
         let config = &self.shared.config;
-        let Opened { loaded, disk, recovered } = match topology {
+        let Opened { loaded, disk, recovered, restored_epoch } = match topology {
             None => self.files.open_standalone()?,
             Some(_) => self.files.open_member(recovery::member_options(config))?,
         };
         let restored = recovery::share(&self.shared, loaded, started.elapsed());
         self.shared.memory.update_tree(&self.shared.tree());
+        let fresh_epoch = restored_epoch.map(epoch_clock::fresh_epoch);
         match topology {
-            None => self.start_standalone(restored, disk),
+            None => self.start_standalone(restored, disk, fresh_epoch),
             Some(topology) => {
-                let ensemble = topology.peer(config, recovered, random_seed()?.max(1));
+                let mut ensemble = topology.peer(config, recovered, random_seed()?);
+                ensemble.member.fresh_epoch = fresh_epoch.unwrap_or_default();
                 self.start_member(restored, disk, ensemble, topology)
             }
         }
     }
 
-    fn start_standalone(&self, restored: Restored, disk: Disk) -> Result<Pipeline, StartError> {
+    fn start_standalone(
+        &self,
+        restored: Restored,
+        mut disk: Disk,
+        fresh_epoch: Option<zab::Epoch>,
+    ) -> Result<Pipeline, StartError> {
         let io_threads = self.clients.io_threads();
-        let peer = recovery::standalone_peer(&self.shared, io_threads, restored, self.seed);
+        let mut peer = recovery::standalone_peer(&self.shared, io_threads, restored, self.seed);
+        if let Some(epoch) = fresh_epoch {
+            disk.begin_epoch(epoch)?;
+            peer.begin_epoch(epoch);
+        }
         let pipeline = self.spawn(peer, Arc::default(), disk, None, None)?;
         self.shared.status.set_state(State::Serving);
         Ok(pipeline)

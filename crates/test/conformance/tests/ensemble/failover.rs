@@ -88,25 +88,6 @@ fn the_longest_heartbeat_timeout_of_two_servers_counts() {
     assert_eq!(ensemble.wait_until_equal().unwrap().epoch(), 1);
 }
 
-#[test]
-fn the_only_server_that_reaches_everybody_leads() {
-    for flow in [Flow::Silent, Flow::Cut] {
-        let mut ensemble = without_timeouts(5).start().unwrap();
-        let leader = ensemble.wait_for_leader().unwrap();
-        ensemble.client(leader).unwrap().create("/a", b"", 0).unwrap();
-        ensemble.wait_until_equal().unwrap();
-        let hub = if leader == 1 { 2 } else { 1 };
-        let others: Vec<MyId> = ensemble.ids().into_iter().filter(|id| *id != hub).collect();
-        for (from, to) in others.iter().flat_map(|a| others.iter().map(move |b| (*a, *b))) {
-            if from != to {
-                ensemble.links().set(from, to, flow);
-            }
-        }
-        assert_eq!(wait_for_other_leader(&ensemble, leader), hub);
-        ensemble.wait_until_all_serve().unwrap();
-    }
-}
-
 /// Returns the epoch of the last write.
 fn write_through_elections(ensemble: &mut Ensemble, count: usize) -> u32 {
     let mut written = 0;

@@ -59,7 +59,7 @@ const ADDITIONS: &[&str] = &[
     "zk_current_epoch",
     "zk_has_leader",
     "zk_is_leader",
-    "zk_is_shedding",
+    "zk_is_starved",
     "zk_gave_way_count",
     "zk_stalled_leaders_count",
     "zk_last_zxid",

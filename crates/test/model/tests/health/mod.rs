@@ -11,7 +11,7 @@ use self::server::SERVERS;
 use crate::network::Id;
 use crate::search::{Summary, System, is_full_scope, require};
 
-/// Enough for a second leader in a row, which gets twice the time, and less than syncLimit.
+/// Less than syncLimit.
 const COMMIT_MAX_MS: i64 = 9000;
 /// Longer than the patience of a follower.
 const LONG_MS: i64 = 4000;

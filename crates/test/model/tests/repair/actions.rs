@@ -51,7 +51,7 @@ pub enum Action {
 pub enum Fault {
     Wipe,
     Unreadable,
-    /// To a copy that was made when the search began.
+    /// To a copy whose log was made when the search began, and whose state file is later.
     RollBack,
     /// The directory is that of another ensemble in this epoch.
     Foreign(u32),
@@ -392,12 +392,11 @@ impl System for World {
         let observed = &env.observed;
         text + &format!(
             "  acknowledged={:b} outside={:b} healthy={:?} \
-             corrupted={:?} disputed={:?} rival={} epoch={:?} stale={:?}\n  {:?}",
+             corrupted={:?} rival={} epoch={:?} stale={:?}\n  {:?}",
             observed.acknowledged,
             observed.from_outside,
             observed.healthy,
             observed.corrupted,
-            observed.disputed,
             observed.has_rival_history,
             observed.epochs.last(),
             self.stale,

@@ -121,10 +121,11 @@ impl Disk {
         disk
     }
 
-    /// A backup of this directory, as a server finds it that has noticed the copy.
+    /// A backup of this directory, as a server finds it whose state file has recorded more.
     pub fn copy(&self) -> Disk {
         let mut copy = self.clone();
-        copy.state.integrity = Integrity::New;
+        copy.state.integrity = Integrity::Unsure;
+        copy.state.position.current = Epoch::of(self.files.last());
         copy.state.position.committed = Zxid::ZERO;
         copy.state.copy_of = Some(UNKNOWN_SOURCE);
         copy.is_unsynchronized = true;

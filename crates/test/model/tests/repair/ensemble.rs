@@ -1,6 +1,6 @@
 //! The servers, and the fixed order in which disks, messages and timers run between two actions.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use membership::View;
 use zab::member::{Input, Settings};
@@ -53,7 +53,6 @@ impl Ensemble {
         let server = self.running.remove(&id).expect("the server runs");
         self.stopped.insert(id, server.disk);
         self.env.network.crash(id);
-        self.env.observed.disputed.remove(&id);
     }
 
     pub fn disks(&self) -> impl Iterator<Item = &Disk> {
@@ -76,7 +75,6 @@ impl Ensemble {
     ) -> Result<(), &'static str> {
         let deadline_ms = self.env.now_ms + RECOVERY_MS;
         self.env.observed.repairs.clear();
-        self.env.observed.is_snapshot_withheld = false;
         loop {
             let until_ms = self.env.now_ms + SETTLE_MS;
             while self.is_busy() || (!self.is_in_agreement() && self.env.now_ms < until_ms) {
@@ -104,33 +102,6 @@ impl Ensemble {
             self.step(until_ms);
         }
         count == 0
-    }
-
-    /// Runs for some time, during which the notifications from one server to another are delayed.
-    pub fn run_with_slow_link(&mut self, link: (Id, Id), ms: i64) {
-        let until_ms = self.env.now_ms + ms;
-        let is_delayed = |message: &Message| {
-            (message.from, message.to) == link
-                && matches!(message.input, Input::Notification { .. })
-        };
-        let mut delayed = VecDeque::new();
-        loop {
-            let (mut late, others) = self.env.network.queue.drain(..).partition(is_delayed);
-            self.env.network.queue = others;
-            delayed.append(&mut late);
-            if self.env.now_ms >= until_ms {
-                return self.env.network.queue.append(&mut delayed);
-            }
-            self.step(until_ms);
-        }
-    }
-
-    /// Runs for some time, whether or not the servers are at rest then.
-    pub fn run(&mut self, ms: i64) {
-        let until_ms = self.env.now_ms + ms;
-        while self.env.now_ms < until_ms {
-            self.step(until_ms);
-        }
     }
 
     fn next_disk(&self) -> Option<Id> {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::search::require;
 use proto::{ServerId, Zxid};
+use zab::Epoch;
 use zab::integrity::Cause;
-use zab::{Epoch, ZabState};
 
 use super::ensemble::Ensemble;
 use super::server::Server;
@@ -26,15 +26,11 @@ pub struct Observed {
     pub epochs: Vec<Epoch>,
     /// The servers that have served the right tree, and have had no fault since.
     pub healthy: BTreeSet<Id>,
-    /// The server with the corrupted tree, and those that it has sent that tree while undisputed.
+    /// The server with the corrupted tree, and those that it has sent that tree.
     pub corrupted: BTreeSet<Id>,
-    /// The leaders with a wrong tree against which a voter has reported a mismatch since their start.
-    pub disputed: BTreeSet<Id>,
     /// Whether a second history has acknowledged writes, and no ensemble id tells the two apart. One
     /// of them has to lose.
     pub has_rival_history: bool,
-    /// Whether a disputed leader has refused a snapshot since the last action.
-    pub is_snapshot_withheld: bool,
     /// Who has begun a repair since the last action.
     pub repairs: Vec<Id>,
     pub has_installed_bad_snapshot: bool,
@@ -46,7 +42,7 @@ impl Observed {
         let is_wrong = self.corrupted.contains(&leader)
             && snapshot.zxid > Zxid::ZERO
             && snapshot.values & FIRST == 0;
-        if is_wrong && !self.disputed.contains(&leader) {
+        if is_wrong {
             self.corrupted.insert(learner);
         }
     }
@@ -58,7 +54,7 @@ impl Observed {
                 self.has_outvoted_right_tree = true
             }
             // An empty ensemble that has seen a server with data waits for that server.
-            Cause::Superseded(_) if self.acknowledged == 0 => _ = self.healthy.remove(&id),
+            Cause::NeverUsed(_) if self.acknowledged == 0 => _ = self.healthy.remove(&id),
             _ => {}
         }
     }
@@ -81,15 +77,6 @@ impl Ensemble {
     pub fn note_trees(&mut self) {
         let right: Vec<Id> =
             self.serving().map(|(id, _)| id).filter(|id| self.is_right(*id)).collect();
-        let objects = |id: &Id| {
-            let server = &self.running[id];
-            server.tree.differs && self.java != Some(*id) && !server.member.is_configured_observer()
-        };
-        if right.iter().any(objects) && self.leader() != self.java {
-            let leader = self.leader();
-            self.env.observed.disputed.extend(leader);
-        }
-        self.env.observed.disputed.retain(|id| !right.contains(id));
         self.env.observed.corrupted.retain(|id| !right.contains(id));
         self.env.observed.healthy.extend(right);
     }
@@ -118,18 +105,16 @@ impl Ensemble {
     /// When no message is in flight.
     pub fn check_at_rest(&self) -> Result<(), &'static str> {
         let observed = &self.env.observed;
-        let do_trees_differ = !observed.corrupted.is_empty() || observed.has_rival_history;
-        let holds_learner = |Server { member, .. }: &Server| {
-            member.is_disputed()
-                && member.leader().is_some_and(|it| it.zab_state() == ZabState::Synchronization)
+        let is_foreign = |server: &Server| {
+            server.stays_out
+                && server.tree.values & observed.from_outside & !observed.acknowledged != 0
         };
-        let is_withheld = observed.is_snapshot_withheld || self.running.values().any(holds_learner);
-        let waits_for_operator = is_withheld && do_trees_differ;
         let Some(leader) = self.leader().and_then(|id| self.running[&id].member.leader()) else {
             let counts =
                 |id: ServerId| observed.is_healthy(id.0) && self.env.network.is_reachable(id.0);
             let has_majority = self.disks().all(|disk| disk.view.quorums().is_quorum(counts));
-            let may_wait = !self.are_all_present() && (!has_majority || waits_for_operator);
+            let is_one_missing = !self.are_all_present() || self.running.values().any(is_foreign);
+            let may_wait = is_one_missing && !has_majority;
             return require(may_wait, "a healthy majority has a leader");
         };
         let is_committed =
@@ -144,11 +129,8 @@ impl Ensemble {
             trees.insert(server.tree.values);
         }
         require(trees.len() <= 1, "serving trees are equal")?;
-        let do_all_serve = self.serving().count() == self.running.len();
-        require(
-            do_all_serve || !self.are_all_present() || waits_for_operator,
-            "each server serves again",
-        )
+        let do_all_serve = self.running.values().all(|it| it.serves() || is_foreign(it));
+        require(do_all_serve || !self.are_all_present(), "each server of the ensemble serves again")
     }
 
     /// After a transaction and a snapshot, which are the two occasions to notice a corrupted tree.

@@ -48,6 +48,8 @@ pub struct Server {
     pub tree: Tree,
     /// Whether it has logged that its tree differs from another.
     pub has_reported: bool,
+    /// Whether it has logged that it stays out of another ensemble.
+    pub stays_out: bool,
     pub wants_snapshot: bool,
     /// Java exchanges no digests.
     is_java: bool,
@@ -74,6 +76,7 @@ impl Server {
             disk,
             tree,
             has_reported: tree.differs,
+            stays_out: false,
             wants_snapshot: true,
             is_java,
             phase: Phase::Waiting,
@@ -127,7 +130,7 @@ impl Server {
             self.tree.apply(&entry);
             self.has_reported |= self.tree.differs;
         }
-        if self.tree.differs && self.member.would_verify(env.now_ms) {
+        if self.tree.differs && !self.member.knows_of_mismatch() {
             self.report_digests(env);
             self.drain_outputs(env);
         }
@@ -170,6 +173,7 @@ impl Server {
                     self.jobs.push_back(DiskJob::Drain);
                 }
                 Output::Notice(Notice::DigestUnresolved) => self.has_reported = true,
+                Output::Notice(Notice::StaysOut { .. }) => self.stays_out = true,
                 _ => {}
             }
         }
@@ -178,10 +182,7 @@ impl Server {
     fn on_leader_output(&mut self, output: leader::Output, env: &mut Environment) {
         match output {
             leader::Output::ToLearner(link, item) => self.send(link, item, env),
-            leader::Output::Close(link, why) => {
-                env.observed.is_snapshot_withheld |= why == leader::Closed::DisputedTree;
-                env.network.close(link);
-            }
+            leader::Output::Close(link, _) => env.network.close(link),
             leader::Output::Established { epoch } => {
                 self.phase = Phase::Synchronized;
                 env.observed.epochs.push(epoch);

@@ -207,6 +207,7 @@ impl Drive {
         self.vfs.put(&path, &state);
         self.record = record;
         self.record.lose_history();
+        self.record.is_loss_accepted = true;
         self.is_copy = true;
         Some(())
     }

@@ -35,8 +35,8 @@ pub(crate) struct Record {
     /// It passes for intact, but in another ensemble.
     pub(crate) is_foreign: bool,
     pub(super) may_have_lost_id: bool,
-    /// An operator has accepted the data loss.
-    is_loss_accepted: bool,
+    /// An operator has accepted the data loss, or has put a copy here that may lack nothing.
+    pub(super) is_loss_accepted: bool,
 }
 
 impl Record {
@@ -128,14 +128,6 @@ impl Record {
         (self.accepted, self.current) = (position.accepted, position.current);
         self.is_foreign &= integrity == Integrity::Intact;
         self.wiped = integrity != Integrity::Intact || self.is_foreign;
-    }
-
-    /// Another ensemble has taken over. An intact disk is foreign unless it is of that ensemble.
-    pub(crate) fn set_foreign(&mut self, is_foreign: bool) {
-        if self.known_as.integrity == Integrity::Intact && (self.is_foreign || !self.wiped) {
-            self.is_foreign = is_foreign;
-            self.wiped = is_foreign;
-        }
     }
 
     /// The files give no history.

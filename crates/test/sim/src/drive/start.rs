@@ -28,12 +28,19 @@ pub(crate) enum Refused {
 impl Drive {
     /// Reads the files as a server does, and compares them with what was durable.
     pub(crate) fn start(&mut self) -> Result<Found, Refused> {
-        let Opened { loaded, disk, recovered } = self.open()?;
+        let Opened { loaded, disk, recovered, .. } = self.open()?;
         self.disk = Some(disk);
         let is_damaged = std::mem::take(&mut self.is_damaged);
+        let is_copy = std::mem::take(&mut self.is_copy);
+        if is_copy && recovered.integrity.has_usable_history() {
+            // It may have lost nothing, and then counts as a whole disk from here on.
+            let snapshot = loaded.recovered.snapshot_zxid;
+            let logged = self.logged(snapshot.unwrap_or_default())?;
+            self.record.found(snapshot, logged).map_err(Refused::Wrong)?;
+        }
         self.record.check_recovered(recovered, is_damaged).map_err(Refused::Wrong)?;
-        if std::mem::take(&mut self.is_copy) && !recovered.integrity.has_usable_history() {
-            return Err(Refused::Wrong("a copy is taken for damage".into()));
+        if is_copy && !recovered.integrity.has_usable_history() {
+            return Err(Refused::Wrong(format!("a copy is taken for {:?}", recovered.integrity)));
         }
         if recovered.integrity.has_usable_history() {
             let snapshot = loaded.recovered.snapshot_zxid;

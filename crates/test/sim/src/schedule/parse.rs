@@ -62,7 +62,6 @@ fn set(knobs: &mut Knobs, knob: &str, value: &str) -> Option<()> {
         "counter_max" => knobs.counter_max = value.parse().ok()?,
         "reconfig" => knobs.reconfig = value.parse().ok()?,
         "force_snapshot" => knobs.force_snapshot = value.parse().ok()?,
-        "spare_witnesses" => knobs.spare_witnesses = value.parse().ok()?,
         "epoch_wait_max_ms" => knobs.epoch_wait_max_ms = Some(value.parse().ok()?),
         "read_only_after_ms" => knobs.read_only_after_ms = Some(value.parse().ok()?),
         _ => return None,

@@ -5,7 +5,6 @@ use peer::Input;
 use peer::auth::Rules;
 use proto::ServerId;
 use rbac::{Document, Mode, SessionKey, Table};
-use zab::wire::Notification;
 
 use super::World;
 
@@ -28,14 +27,7 @@ impl World {
         rules.access.install(Table::new(Document { mode, session_key, ..Document::default() }, 0));
     }
 
-    /// A server like Java's does not say that it has access control.
-    pub(super) fn hide_access_control(&self, from: ServerId, vote: &mut Notification) {
-        if let Some(status) = vote.status.as_mut().filter(|_| self.is_like_java(from)) {
-            status.has_access_control = false;
-        }
-    }
-
-    fn is_like_java(&self, id: ServerId) -> bool {
+    pub(super) fn is_like_java(&self, id: ServerId) -> bool {
         self.knobs.java_like && id == ServerId(1)
     }
 }

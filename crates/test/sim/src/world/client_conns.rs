@@ -78,7 +78,7 @@ impl World {
         };
         let now_ms = self.now_ms;
         let Some(server) = &mut self.machine(id).server else { return };
-        if !server.is_serving || server.is_shedding {
+        if !server.is_serving {
             return self.close_client_conn(id, conn);
         }
         // A server turns away a client that is ahead of it, before it looks at the session.

@@ -7,7 +7,7 @@ use tree::Watches;
 
 use super::World;
 use crate::drive::Damage;
-use crate::entry::holds;
+use crate::entry::{Entry, holds};
 use crate::machine::{DIVERGING_PATH, Machine};
 
 impl World {
@@ -66,8 +66,11 @@ impl World {
     }
 
     pub(super) fn crash_and_swap(&mut self, id: ServerId, down_ms: i64) {
-        // Only a server that knows its own ensemble can tell another one from it.
-        let all_know = self.machines.values().all(|m| m.disk.record.has_ensemble_id());
+        // Only a server that knows its own ensemble can tell another one from it. Java knows none, and
+        // a directory without nodes belongs to none.
+        let has_data = |m: &Machine| m.disk.record.durable.iter().any(creates_node);
+        let all_know = !self.knobs.java_like
+            && self.machines.values().all(|m| m.disk.record.has_ensemble_id() && has_data(m));
         if all_know
             && self.not_intact().is_empty()
             && self.can_lose_disk(id)
@@ -75,6 +78,15 @@ impl World {
         {
             self.crash(id, true, down_ms);
             self.swap_disk(id);
+        }
+    }
+
+    /// A server stays out of another ensemble, until an operator removes its files.
+    pub(super) fn remove_foreign_disks(&mut self) {
+        for id in self.ids() {
+            if self.machines[&id].disk.record.is_foreign {
+                self.lose_disk(id, 1);
+            }
         }
     }
 
@@ -112,12 +124,11 @@ impl World {
         }
     }
 
-    /// Unlike a rollback, a copy shows that it is one, so the others may lack what it forgets.
+    /// Unlike a rollback, a later state file shows what the copy lacks, so the others may lack it too.
     pub(super) fn crash_and_restore(&mut self, id: ServerId, down_ms: i64) {
-        if self.can_lose_disk(id) {
+        if self.can_lose_disk(id) && self.machine(id).disk.checkpoint_now() {
             self.crash(id, true, down_ms);
-            let has_later_state = self.rng.chance(700);
-            self.restore(id, has_later_state);
+            self.restore(id, true);
         }
     }
 
@@ -161,4 +172,8 @@ impl World {
             self.diverged.remove(&id);
         }
     }
+}
+
+fn creates_node(entry: &Entry) -> bool {
+    entry.decode().is_ok_and(|record| matches!(record.txn, Txn::Create(_)))
 }

@@ -2,7 +2,7 @@
 
 use peer::Input;
 use proto::ServerId;
-use zab::member::{self, INQUIRY_BACKOFF_MS, Member};
+use zab::member::{self, Member};
 
 use super::World;
 
@@ -10,7 +10,7 @@ impl World {
     /// The servers repair every wrong tree, or they report a dispute that no quorum of witnesses can
     /// decide and keep the right tree. An operator then names the wrong ones.
     pub(super) fn settle_disputes(&mut self) {
-        let timeout_ms = 2 * INQUIRY_BACKOFF_MS + 30 * self.knobs.tick_ms;
+        let timeout_ms = 10_000 + 30 * self.knobs.tick_ms;
         let is_settled = |world: &World| world.diverged.is_empty();
         self.clients_are_idle = false;
         if is_settled(self) || self.run_until(self.now_ms + timeout_ms, is_settled) {
@@ -38,10 +38,11 @@ impl World {
         if !self.ids().into_iter().any(serves_right) {
             return Err("no server serves the right tree");
         }
-        if self
-            .quorums
-            .is_quorum(|id| serves_right(id) && member(id).and_then(Member::copy_of).is_none())
-        {
+        if self.quorums.is_quorum(|id| {
+            serves_right(id)
+                && !self.is_like_java(id)
+                && member(id).and_then(Member::copy_of).is_none()
+        }) {
             return Err("a quorum of witnesses does not repair the others");
         }
         if !self.ids().into_iter().filter_map(member).any(Member::is_disputed) {

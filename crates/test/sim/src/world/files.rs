@@ -33,7 +33,7 @@ impl World {
             let initial = self.machines[&id].disk.record.known.clone();
             self.invariants.initial.insert(epoch, initial);
             if self.machines[&id].disk.record.is_foreign {
-                self.foreign_disk_leads(id);
+                self.violated("D11 another ensemble", format!("server {id} leads with its disk"));
             }
         }
         if let StorageCommand::BeginRepair(reason) = command {

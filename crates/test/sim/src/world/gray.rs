@@ -116,9 +116,7 @@ impl World {
             Message::Snapshot(_) => true,
         };
         let in_flight = &link.channels[channel].in_flight;
-        // TCP joins small messages that are sent together.
-        let needs_large_packet =
-            in_flight.front().is_some_and(is_large) || in_flight.len() >= zab::LINK_TEST_BEATS;
+        let needs_large_packet = in_flight.front().is_some_and(is_large);
         self.has_gray(link.leader, Gray::BlockedPort)
             || (self.link_has_gray(id, Gray::SmallMtu) && needs_large_packet)
     }

@@ -63,7 +63,6 @@ impl World {
             tree,
             watches: Watches::with_seed(1),
             is_serving: false,
-            is_shedding: false,
             serves_since_ms: 0,
             reconnects_ms: Default::default(),
             paused_since_ms: None,
@@ -145,7 +144,6 @@ impl World {
                 && !(self.knobs.java_like && id == ServerId(1)),
             backlog_max_bytes: self.knobs.backlog_max_bytes,
             force_snapshot: self.knobs.force_snapshot,
-            spare_witnesses: self.knobs.spare_witnesses,
             epoch_wait_max_ms: self.knobs.epoch_wait_max_ms,
             keeps_clients: self.knobs.keep_clients && !(self.knobs.java_like && id == ServerId(1)),
             ..Limits::default()

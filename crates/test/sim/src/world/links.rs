@@ -35,6 +35,21 @@ impl World {
         self.schedule(delay_ms, Event::Vote { from, to });
     }
 
+    /// `id` asks the listed address of `from`, which answers with its latest vote.
+    pub(super) fn confirm(&mut self, id: ServerId, from: ServerId) {
+        let answers = self.network.passes(id, from) && self.machines[&from].server.is_some();
+        if let Some(bytes) = self.network.last_votes.get(&(from, id)).filter(|_| answers)
+            && let Ok(notification) = Notification::decode(bytes)
+        {
+            let delay_ms = self.delay();
+            self.feed_later(
+                delay_ms,
+                id,
+                Input::Member(member::Input::Confirmed { from, notification }),
+            );
+        }
+    }
+
     pub(super) fn vote_arrives(&mut self, from: ServerId, to: ServerId) {
         if !self.network.passes(from, to) {
             // It stays for the next connection, unless a newer one replaces it.
@@ -49,7 +64,10 @@ impl World {
         }
         match Notification::decode(&bytes) {
             Ok(mut notification) => {
-                self.hide_access_control(from, &mut notification);
+                // Java neither sends a status nor reads one.
+                if self.is_like_java(from) || self.is_like_java(to) {
+                    notification.status = None;
+                }
                 let Notification { state, leader, zxid, round, peer_epoch, .. } = &notification;
                 self.note(format_args!(
                     "{to} hears from {from}: {state:?} {leader} {peer_epoch} {zxid} round {round}"

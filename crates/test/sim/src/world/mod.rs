@@ -25,7 +25,6 @@ mod play;
 mod reconfig;
 mod state_checks;
 mod step;
-mod superseded;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -94,8 +93,6 @@ pub(crate) struct World {
     diverged: BTreeSet<ServerId>,
     /// Whether one ever was.
     has_wrong_digests: bool,
-    /// Servers for whose data a member of an ensemble without nodes has given up its own.
-    bringing_data: BTreeSet<ServerId>,
 }
 
 /// Runs one seed.
@@ -217,7 +214,6 @@ impl World {
             grant: None,
             diverged: BTreeSet::new(),
             has_wrong_digests: false,
-            bringing_data: BTreeSet::new(),
             knobs,
         };
         if world.knobs.oracle {

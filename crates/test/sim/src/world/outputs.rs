@@ -21,6 +21,7 @@ impl World {
             Output::Snapshot(snapshot) => self.begin_snapshot(id, &snapshot),
             Output::SnapshotEnded(_) | Output::Reconnect => {}
             Output::Notify { to, notification } => self.notify(id, to, &notification),
+            Output::Confirm(server) => self.confirm(id, server),
             Output::Lead => {
                 self.note(format_args!("{id} is to lead"));
                 if let Some(server) = &mut self.machine(id).server {
@@ -128,14 +129,6 @@ impl World {
             }
             Notice::FollowingEnded(learner::Ended::Misbehaved(misbehaved)) => {
                 self.misbehaved(id, misbehaved);
-            }
-            Notice::Member(member::Notice::Shedding(is_shedding)) => {
-                if let Some(server) = &mut self.machine(id).server {
-                    server.is_shedding = *is_shedding;
-                }
-                if *is_shedding {
-                    self.shed_clients(id);
-                }
             }
             Notice::Member(member::Notice::Removed) => self.shed_clients(id),
             Notice::ConnectionsKept { count, is_transfer: false } => self.kept += count,

@@ -52,6 +52,7 @@ impl World {
         self.faulty = false;
         self.note(format_args!("faults stop"));
         self.cure_all();
+        self.remove_foreign_disks();
         self.leave_some_down();
         let blocked: Vec<_> = self.network.blocked.iter().copied().collect();
         self.heal(&blocked);

@@ -44,7 +44,7 @@ impl World {
             "Z18 applied in bounds",
             &|| format!("server {id} has applied {applied} and does not have it"),
         );
-        self.invariants.commit(now_ms, id, &machine.disk.record, history);
+        self.invariants.commit(now_ms, id, history);
     }
 
     /// A server may apply what its disk does not have yet. When its role is over the disk has it:
@@ -66,7 +66,7 @@ impl World {
             server.announced_commit = server.announced_commit.max(zxid);
         }
         let disk = &self.machines[&id].disk.record;
-        self.invariants.commit(self.now_ms, id, disk, disk.known_upto(zxid));
+        self.invariants.commit(self.now_ms, id, disk.known_upto(zxid));
     }
 
     pub(super) fn established(&mut self, id: ServerId, epoch: Epoch) {
@@ -81,7 +81,7 @@ impl World {
         self.invariants.check(now_ms, is_complete, "Z11 commit completeness", &|| {
             format!("server {id} leads epoch {epoch} without all that was committed before")
         });
-        self.invariants.commit(now_ms, id, &self.machines[&id].disk.record, &history);
+        self.invariants.commit(now_ms, id, &history);
     }
 
     pub(super) fn check_vote(&mut self, from: ServerId, notification: &Notification) {
@@ -98,13 +98,7 @@ impl World {
                 format!("server {from} votes {vote:?}, its disk has {have:?}")
             });
         }
-        // The excluded candidates are known only during the election.
-        let election = machine.member().map(|member| member.election());
-        let is_plain = election.is_some_and(|e| {
-            let is_excluded = e.is_excluded(from) || e.is_excluded(notification.leader);
-            e.state() == ServerState::Looking && !is_excluded
-        });
-        if notification.zxid != Zxid(-1) && is_plain {
+        if notification.zxid != Zxid(-1) {
             let round = (from, machine.incarnation, notification.round);
             let (peer_epoch, zxid, leader) = vote;
             // The member may know a newer list by now.
@@ -163,12 +157,7 @@ impl World {
     pub(super) fn check_repair(&mut self, id: ServerId, cause: Cause) {
         let is_right = match cause {
             Cause::MetHistory(_) => true,
-            // A commit is at risk only once that server leads, which `foreign_disk_leads` checks.
-            Cause::Superseded(server) => {
-                self.bringing_data.insert(server);
-                true
-            }
-            Cause::OtherEnsemble { .. } => self.machines[&id].disk.record.is_foreign,
+            Cause::NeverUsed(_) => false,
             Cause::Diverged(_) | Cause::FailedCheck => self.diverged.contains(&id),
             Cause::Recovered(..) => self.machines[&id].disk.record.recovery().is_none(),
             Cause::LeaderLacks(_) => false,

@@ -105,6 +105,16 @@ impl Vfs for OsVfs {
         system::sync_dir(dir)
     }
 
+    fn sync_later(&self, path: &Path) -> io::Result<()> {
+        // Windows does not replace a file that another thread has open.
+        if cfg!(windows) {
+            return super::sync_with_name(self, path);
+        }
+        let path = path.to_owned();
+        let thread = std::thread::Builder::new().name("sync later".to_owned());
+        thread.spawn(move || super::sync_with_name(&OsVfs, &path)).map(drop)
+    }
+
     fn lock(&self, path: &Path, holder: &str) -> io::Result<Lock> {
         Ok(describe_lock(path, system::lock(path, holder)?))
     }

@@ -50,7 +50,7 @@ impl RequestHandler<'_> {
 
     /// Decodes the connect request and posts it to the core.
     pub(in crate::clients) fn handshake(&mut self, conn: &mut Conn, frame: &[u8]) -> Taken {
-        if !self.shared.status.is_serving() || self.shared.status.is_shedding() {
+        if !self.shared.status.is_serving() {
             self.shared.metrics.count(Counter::CnxnClosedWithoutZkServerRunning, 1);
             return Taken::Close(CloseCause::NotServing);
         }

@@ -76,7 +76,7 @@ fn read_member(server: &ServerHandle, readings: &mut Readings) {
     put("quorum_size", voters.len() as i64);
     put("data_repairs", server.stats().data_repairs.load(Relaxed) as i64);
     put("data_needs_repair", i64::from(!member.is_trusted));
-    put("is_shedding", i64::from(server.status().is_shedding()));
+    put("is_starved", i64::from(member.is_starved));
     let Some(learners) = member.learners else { return };
     let count = |is_counted: &dyn Fn(&LearnerView) -> bool| {
         learners.iter().filter(|learner| is_counted(learner)).count() as i64

@@ -1,0 +1,238 @@
+//! What a server decides about itself from the reports of the voters (`docs/reference/repair.md`).
+//!
+//! It may hold back its candidacy, its vote or its role. It never ranks or deposes another server.
+//! Java is a voter that is always sure, has no ensemble id and never complains.
+
+use proto::{ServerId, Zxid};
+
+use super::Notice;
+use super::voters::{Report, Voters};
+use crate::election::HistoryEnd;
+use crate::integrity::{Cause, EnsembleId, Integrity};
+use crate::{Epoch, Recovery, ServerState};
+
+#[cfg(test)]
+mod tests;
+
+/// How a server takes part in a search for a leader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stance {
+    /// It is a candidate.
+    Stand,
+    /// It votes for this history, or a better one.
+    Second(ServerId, HistoryEnd),
+    /// It casts no vote, and follows the leader that the others elect.
+    StandBack,
+    /// It casts no vote, and counts for no leader until it has that leader's history.
+    Abstain,
+}
+
+/// `has_waited` says that the others have had time to answer, and to elect a leader without this
+/// server.
+pub(super) fn stance(voters: &Voters<'_>, has_oracle: bool, has_waited: bool) -> Stance {
+    let own = voters.own;
+    match own.integrity() {
+        // Java would take the restored history for the newest, so a quorum has to answer first.
+        Integrity::New if own.is_restored() => {
+            let is_opposed = voters.others().any(|(_, other)| predates_restore(other, own));
+            if is_opposed || !voters.is_quorum(|_| true) {
+                Stance::StandBack
+            } else {
+                Stance::Stand
+            }
+        }
+        // The few that it reaches would pass its vote on, and elect a server that cannot lead.
+        Integrity::Intact
+            if has_waited && voters.others().next().is_some() && !voters.is_quorum(|_| true) =>
+        {
+            Stance::StandBack
+        }
+        Integrity::Intact if own.health().has_given_way => match other_candidate(voters) {
+            Some((candidate, end)) => Stance::Second(candidate, end),
+            None if has_waited => Stance::Stand,
+            None => Stance::StandBack,
+        },
+        Integrity::Intact | Integrity::New => Stance::Stand,
+        Integrity::Uninitialized => Stance::Abstain,
+        Integrity::Unsure | Integrity::Damaged { .. } | Integrity::Replaced { .. } => {
+            let best = chosen_history(voters).or_else(|| best_history(voters, has_oracle));
+            match best.filter(|_| voters.quorums.is_voter(voters.me)) {
+                Some((_, end)) if predates_recovery(own, end) => Stance::Abstain,
+                Some((candidate, end)) if candidate == voters.me || !has_sure_quorum(voters) => {
+                    Stance::Second(candidate, end)
+                }
+                _ => Stance::Abstain,
+            }
+        }
+    }
+}
+
+/// Whether this server, which looks for a leader, is empty where another has history.
+///
+/// It may be a member whose disk was replaced. Its vote could then elect a leader without the writes
+/// that it once acknowledged.
+pub(super) fn distrust(voters: &Voters<'_>) -> Option<Cause> {
+    let own = voters.own;
+    let is_empty = own.integrity() == Integrity::New && own.history_end() == HistoryEnd::default();
+    let has_history = |other: &Report| match other.integrity() {
+        Integrity::Intact | Integrity::New => other.history_end().peer_epoch > 0,
+        Integrity::Unsure | Integrity::Damaged { .. } | Integrity::Replaced { .. } => true,
+        Integrity::Uninitialized => false,
+    };
+    voters.others().find_map(|(server, other)| {
+        if is_empty && has_history(other) {
+            Some(Cause::MetHistory(server))
+        } else if !own.has_data() && is_foreign(own, other) {
+            Some(Cause::NeverUsed(server))
+        } else {
+            None
+        }
+    })
+}
+
+/// Whether `other` is of another ensemble than the data of `own`. A directory that has never had a
+/// node belongs to no ensemble, so nothing is foreign to it.
+pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
+    // An ensemble that has begun without a node has not grown from a standalone server's data.
+    let has_begun_without_it = own.integrity() == Integrity::New
+        && other.is_intact()
+        && other.history_end().peer_epoch > 0
+        && other.status.as_ref().is_some_and(|status| status.is_unused);
+    let has_other_id = EnsembleId::conflict(own.ensemble(), other.ensemble());
+    (own.has_data() && (has_other_id || has_begun_without_it)) || predates_restore(other, own)
+}
+
+/// Whether a quorum waits for `leader` in vain, so that it can elect a successor. Reports count for
+/// `max_age_ms`.
+pub(super) fn is_deserted(voters: &Voters<'_>, leader: ServerId, max_age_ms: i64) -> bool {
+    let waits = |report: &Report| {
+        // A voter that has found nobody better votes for that leader again.
+        let votes_for_it = report.state == ServerState::Looking
+            && report.vote.is_some_and(|(candidate, _)| candidate == leader);
+        report.health().waits_for == Some(leader) && !votes_for_it
+    };
+    // Such a voter may also be about to join, so it counts only for a server that waits itself.
+    let is_elsewhere = |report: &Report| {
+        report.integrity().may_vote()
+            && (report.state == ServerState::Looking
+                || report.vote.is_some_and(|(followed, _)| followed != leader))
+    };
+    let waits_here = voters.own.state != ServerState::Looking && waits(voters.own);
+    voters.is_quorum(|report| {
+        voters.own.at_ms - report.at_ms <= max_age_ms
+            && (waits(report) || (waits_here && is_elsewhere(report)))
+    })
+}
+
+/// Why this server finds no leader, if the data of the voters is the reason.
+pub(super) fn wait_reason(voters: &Voters<'_>, has_oracle: bool) -> Option<Notice> {
+    let others = voters.others().filter(|(_, other)| is_foreign(other, voters.own));
+    let others: Vec<ServerId> = others.map(|(server, _)| server).collect();
+    if !others.is_empty() {
+        return Some(Notice::StaysOut { others });
+    }
+    let best = chosen_history(voters).or_else(|| best_history(voters, has_oracle));
+    let integrities = voters.iter().map(|(server, report)| (server, report.integrity()));
+    let abstaining: Vec<_> = integrities.filter(|(_, integrity)| !integrity.may_vote()).collect();
+    let has_leader_soon =
+        has_sure_quorum(voters) || best.is_some_and(|(_, end)| !predates_recovery(voters.own, end));
+    if has_leader_soon || abstaining.is_empty() {
+        return None;
+    }
+    Some(Notice::Waiting { absent: voters.absent(), abstaining, foreign: foreign(voters) })
+}
+
+/// Whether a history is from before the last recovery that `own` knows of. It goes by the epoch,
+/// because Java states no id.
+pub(super) fn predates_recovery(own: &Report, end: HistoryEnd) -> bool {
+    let Some(status) = &own.status else { return false };
+    let last = Recovery::of(status.ensemble).map(Recovery::epoch).max(status.integrity.awaited());
+    last.is_some_and(|epoch| end.peer_epoch < epoch.0.into())
+}
+
+/// Whether `other` states no ensemble id, and has data from before the restore that `own` has.
+fn predates_restore(other: &Report, own: &Report) -> bool {
+    own.is_restored()
+        && EnsembleId::confirmed(other.ensemble()).is_none()
+        && other.integrity().has_usable_history()
+        && other.has_data()
+        && Recovery::may_separate(other.history_end().peer_epoch, Epoch::of(own.history_end().zxid))
+}
+
+/// The voters that are of another ensemble than some other one.
+fn foreign(voters: &Voters<'_>) -> Vec<ServerId> {
+    let conflicts = |one: &Report| {
+        voters.iter().any(|(_, other)| is_foreign(one, other) || is_foreign(other, one))
+    };
+    voters.iter().filter(|(_, report)| conflicts(report)).map(|(server, _)| server).collect()
+}
+
+/// Whether the intact voters of one ensemble can elect a leader without help.
+fn has_sure_quorum(voters: &Voters<'_>) -> bool {
+    let has_conflict = !foreign(voters).is_empty();
+    voters.iter().any(|(_, one)| {
+        let is_with_it = |other: &Report| other.is_intact() && !is_foreign(other, one);
+        (one.has_data() && one.ensemble().is_some() || !has_conflict)
+            && voters.quorums.is_quorum(|server| voters.get(server).is_some_and(is_with_it))
+    })
+}
+
+/// The best other voter that stands, if it has all that this server has.
+fn other_candidate(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
+    let stands = |report: &Report| {
+        report.state == ServerState::Looking
+            && report.is_intact()
+            && !report.health().has_given_way
+            && !is_foreign(report, voters.own)
+    };
+    let histories = voters.others().filter(|(_, report)| stands(report));
+    histories
+        .filter_map(|(server, report)| report.history(server))
+        .filter(|(candidate, _)| *candidate != voters.me && voters.quorums.may_lead(*candidate))
+        .filter(|(_, end)| *end >= voters.own.history_end())
+        .max_by_key(|(candidate, end)| (*end, *candidate))
+}
+
+/// The history that an operator has chosen, until it has had a leader. No absent voter can have a
+/// better one.
+fn chosen_history(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
+    let chosen = voters.iter().filter_map(|(server, report)| {
+        let epoch = Recovery::of(report.ensemble()).filter(|_| report.is_intact())?.epoch();
+        report.history(server).filter(|(_, end)| end.peer_epoch == i64::from(epoch.0))
+    });
+    chosen.max_by_key(|(_, end)| *end)
+}
+
+/// The best history, if every voter is present and of one ensemble.
+fn best_history(voters: &Voters<'_>, has_oracle: bool) -> Option<(ServerId, HistoryEnd)> {
+    if !voters.absent().is_empty() || !foreign(voters).is_empty() {
+        return None;
+    }
+    let histories = voters.iter().filter_map(|(server, report)| {
+        let (candidate, end) = report.history(server)?;
+        voters.quorums.may_lead(candidate).then_some((end, report.is_intact(), candidate))
+    });
+    let (best, _, candidate) = histories.max()?;
+    // An old vote for a history that is lost since then hides what its sender has.
+    let of_candidate = voters.get(candidate).filter(|report| report.status.is_some());
+    if of_candidate.is_some_and(|report| report.history(candidate) < Some((candidate, best))) {
+        return None;
+    }
+    (!may_lose_readable_commit(voters, best, has_oracle)).then_some((candidate, best))
+}
+
+/// Whether files that fail their check can still be read beyond `best`, and may hold a commit there.
+/// They are not served, so only an operator can choose them. A commit is on a quorum of disks, or on
+/// one where an oracle may let it decide alone.
+fn may_lose_readable_commit(voters: &Voters<'_>, best: HistoryEnd, has_oracle: bool) -> bool {
+    let has_more = |report: &Report| match report.integrity() {
+        Integrity::Damaged { had: Some(had) } => had.zxid > Zxid::ZERO && had > best,
+        _ => false,
+    };
+    let is_unsure = |report: &Report| !report.is_intact();
+    let in_proposed = voters.quorums.proposed().is_some_and(|proposed| {
+        proposed.is_quorum(|server| voters.get(server).is_some_and(is_unsure))
+    });
+    voters.iter().any(|(_, report)| has_more(report))
+        && (has_oracle || in_proposed || voters.is_quorum(is_unsure))
+}

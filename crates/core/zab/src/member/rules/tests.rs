@@ -1,0 +1,256 @@
+//! Tries the rules on every combination of three voters of some kinds.
+
+use membership::quorum::{Quorums, Verifier};
+
+use super::*;
+use crate::member::voters::Reports;
+use crate::wire::{Health, Status};
+
+const RESTORED_EPOCH: u32 = 3 << 16;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Absent,
+    /// These five end at the transaction with this number.
+    Sure(u32),
+    Unsure(u32),
+    Damaged(u32),
+    GivenWay(u32),
+    Java(u32),
+    EmptyJava,
+    Empty,
+    Standalone,
+    Restored,
+    OtherEnsemble,
+    NeverUsed,
+}
+
+const KINDS: [Kind; 16] = {
+    use Kind::*;
+    [
+        Absent,
+        Sure(1),
+        Sure(2),
+        Unsure(1),
+        Unsure(3),
+        Damaged(1),
+        Damaged(3),
+        GivenWay(1),
+        GivenWay(3),
+        Java(2),
+        EmptyJava,
+        Empty,
+        Standalone,
+        Restored,
+        OtherEnsemble,
+        NeverUsed,
+    ]
+};
+
+fn end(counter: u32) -> HistoryEnd {
+    HistoryEnd::of_record(Zxid::new(4, counter))
+}
+
+fn report(server: ServerId, kind: Kind) -> Option<Report> {
+    let id = |value| Some(EnsembleId { value, is_confirmed: true });
+    let status = |integrity, history_end, ensemble| {
+        let is_unused = kind == Kind::Empty || kind == Kind::NeverUsed;
+        let has_given_way = matches!(kind, Kind::GivenWay(_));
+        let health = Some(Health { has_given_way, ..Health::default() });
+        Some(Status { integrity, history_end, ensemble, is_unused, health, ..Status::default() })
+    };
+    let restored = HistoryEnd::of_record(Zxid::new(RESTORED_EPOCH, 0));
+    let (status, vote) = match kind {
+        Kind::Absent => return None,
+        Kind::Sure(at) | Kind::GivenWay(at) => (status(Integrity::Intact, end(at), id(1)), None),
+        Kind::Unsure(at) => (status(Integrity::Unsure, end(at), id(1)), None),
+        Kind::Damaged(at) => {
+            (status(Integrity::Damaged { had: Some(end(at)) }, end(0), id(1)), None)
+        }
+        Kind::Java(at) => (None, Some((server, end(at)))),
+        Kind::EmptyJava => (None, Some((server, HistoryEnd::default()))),
+        Kind::Empty => (status(Integrity::New, HistoryEnd::default(), None), None),
+        Kind::Standalone => (status(Integrity::New, HistoryEnd::of_record(Zxid(9)), None), None),
+        Kind::Restored => (status(Integrity::New, restored, id(2)), None),
+        Kind::OtherEnsemble => (status(Integrity::Intact, end(9), id(3)), None),
+        Kind::NeverUsed => (status(Integrity::Intact, end(9), id(server.0 as u64 + 10)), None),
+    };
+    Some(Report { at_ms: 0, state: ServerState::Looking, vote, status })
+}
+
+fn with_reports<T>(all: [Option<Report>; 3], check: impl FnOnce(&Voters<'_>) -> T) -> T {
+    let quorums = Quorums::new(Verifier::majority((1..=3).map(ServerId)).unwrap());
+    let mut reports = Reports::default();
+    let [own, others @ ..] = all;
+    for (server, report) in (2..).map(ServerId).zip(others) {
+        report.into_iter().for_each(|report| reports.record(server, report));
+    }
+    check(&reports.voters(&quorums, ServerId(1), &own.unwrap()))
+}
+
+/// Shows the voters as the first of them sees them.
+fn with_voters<T>(kinds: [Kind; 3], check: impl FnOnce(&Voters<'_>) -> T) -> T {
+    with_reports([0, 1, 2].map(|at| report(ServerId(at as i64 + 1), kinds[at])), check)
+}
+
+/// Calls `check` for each table whose first voter is a running Oxkeeper server.
+fn for_each_table(mut check: impl FnMut([Kind; 3], &Voters<'_>)) {
+    let is_oxkeeper = |kind: &Kind| !matches!(kind, Kind::Absent | Kind::Java(_) | Kind::EmptyJava);
+    for own in KINDS.into_iter().filter(is_oxkeeper) {
+        for others in KINDS.into_iter().flat_map(|second| KINDS.map(|third| [second, third])) {
+            let kinds = [own, others[0], others[1]];
+            with_voters(kinds, |voters| check(kinds, voters));
+        }
+    }
+}
+
+#[test]
+fn a_sure_server_with_data_stands_and_gives_up_nothing() {
+    for_each_table(|kinds, voters| {
+        if let Kind::Sure(_) | Kind::OtherEnsemble | Kind::Standalone = kinds[0] {
+            let decided = (stance(voters, false, false), distrust(voters));
+            assert_eq!(decided, (Stance::Stand, None), "{kinds:?}");
+        }
+    });
+}
+
+#[test]
+fn an_unsure_server_votes_only_with_all_present_and_only_for_the_best_history() {
+    let mut votes = 0;
+    for_each_table(|kinds, voters| {
+        let (Kind::Unsure(_) | Kind::Damaged(_)) = kinds[0] else { return };
+        match stance(voters, false, true) {
+            Stance::Abstain => {}
+            Stance::Second(_, end) => {
+                let histories = voters.iter().filter_map(|(server, it)| it.history(server));
+                assert_eq!(histories.map(|(_, end)| end).max(), Some(end), "{kinds:?}");
+                assert!(!kinds.contains(&Kind::Absent), "{kinds:?}");
+                votes += 1;
+            }
+            other => panic!("{kinds:?}: {other:?}"),
+        }
+    });
+    assert!(votes > 0);
+}
+
+#[test]
+fn with_all_present_the_best_readable_history_of_the_ensemble_gets_a_quorum() {
+    let counter = |kind| match kind {
+        Kind::Sure(at) | Kind::Unsure(at) | Kind::Java(at) => Some(at),
+        Kind::Damaged(1) => Some(0),
+        _ => None,
+    };
+    for_each_table(|kinds, voters| {
+        let Some(counters) = kinds.map(counter).into_iter().collect::<Option<Vec<u32>>>() else {
+            return;
+        };
+        let best = counters.iter().copied().max().filter(|best| *best > 0);
+        let is_needed =
+            kinds.iter().filter(|it| matches!(it, Kind::Sure(_) | Kind::Java(_))).count() < 2;
+        let is_best = counters[1..].iter().all(|other| *other < counters[0]);
+        if let (Kind::Unsure(_) | Kind::Damaged(_), Some(best)) = (kinds[0], best)
+            && (is_needed || is_best)
+        {
+            let seconds_it =
+                matches!(stance(voters, false, true), Stance::Second(_, it) if it == end(best));
+            assert!(seconds_it, "{kinds:?}");
+        }
+    });
+}
+
+#[test]
+fn a_commit_that_only_damaged_files_may_have_waits_for_an_operator() {
+    with_voters([Kind::Unsure(1), Kind::Damaged(3), Kind::Sure(2)], |voters| {
+        assert_eq!(stance(voters, false, true), Stance::Abstain);
+        assert!(matches!(wait_reason(voters, false), Some(Notice::Waiting { .. })));
+    });
+}
+
+#[test]
+fn a_server_that_has_given_way_votes_for_no_shorter_history_and_stands_in_the_end() {
+    for_each_table(|kinds, voters| {
+        let Kind::GivenWay(at) = kinds[0] else { return };
+        match [false, true].map(|has_waited| stance(voters, false, has_waited)) {
+            [Stance::StandBack, Stance::Stand] => {
+                assert!(at > 2 || !kinds.contains(&Kind::Sure(2)), "{kinds:?}");
+            }
+            [Stance::Second(candidate, its), later] => {
+                assert!(its >= end(at) && later == Stance::Second(candidate, its), "{kinds:?}");
+                assert_ne!(kinds[candidate.0 as usize - 1], Kind::OtherEnsemble, "{kinds:?}");
+            }
+            other => panic!("{kinds:?}: {other:?}"),
+        }
+    });
+}
+
+#[test]
+fn restored_data_never_stands_against_a_java_voter_with_data() {
+    for_each_table(|kinds, voters| {
+        if kinds[0] == Kind::Restored && kinds.contains(&Kind::Java(2)) {
+            assert_eq!(stance(voters, false, true), Stance::StandBack, "{kinds:?}");
+            assert!(matches!(wait_reason(voters, false), Some(Notice::StaysOut { .. })));
+        }
+    });
+    let beside =
+        |other| with_voters([Kind::Restored, other, Kind::Absent], |it| stance(it, false, true));
+    assert_eq!([Kind::Absent, Kind::EmptyJava].map(beside), [Stance::StandBack, Stance::Stand]);
+}
+
+#[test]
+fn only_a_server_without_nodes_gives_up_its_vote_and_only_beside_history() {
+    use Kind::{Absent, Empty, EmptyJava, NeverUsed, OtherEnsemble, Restored, Standalone};
+    for_each_table(|kinds, voters| {
+        let others = &kinds[1..];
+        let expected = match kinds[0] {
+            Empty => others.iter().any(|it| ![Absent, Empty, EmptyJava, Standalone].contains(it)),
+            NeverUsed => others.iter().any(|it| {
+                matches!(it, Kind::Sure(_) | Kind::Unsure(_) | Kind::GivenWay(_))
+                    || [Standalone, Restored, OtherEnsemble].contains(it)
+            }),
+            _ => false,
+        };
+        assert_eq!(distrust(voters).is_some(), expected, "{kinds:?}");
+    });
+}
+
+#[test]
+fn a_promise_alone_is_no_history() {
+    let [own, mut other] = [1, 2].map(|id| report(ServerId(id), Kind::Empty).unwrap());
+    let status = other.status.as_mut().unwrap();
+    (status.integrity, status.accepted) = (Integrity::Intact, Epoch(1));
+    assert_eq!(with_reports([Some(own), Some(other), None], distrust), None);
+}
+
+#[test]
+fn a_java_vote_for_a_lost_history_is_not_the_best_history() {
+    let best_if_java_votes_for = |candidate| {
+        let mut java = report(ServerId(3), Kind::Java(2)).unwrap();
+        java.vote = Some((ServerId(candidate), end(2)));
+        let [own, other] = [1, 2].map(|id| report(ServerId(id), Kind::Unsure(1)));
+        with_reports([own, other, Some(java)], |voters| best_history(voters, false))
+    };
+    assert_eq!([1, 3].map(best_if_java_votes_for), [None, Some((ServerId(3), end(2)))]);
+}
+
+#[test]
+fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
+    let leader = ServerId(3);
+    let voter = |state, waits: bool, at_ms| {
+        let mut report = report(ServerId(1), Kind::Sure(1)).unwrap();
+        let health = Health { waits_for: waits.then_some(leader), ..Health::default() };
+        report.status.as_mut().unwrap().health = Some(health);
+        let vote = (state == ServerState::Following).then_some((leader, end(1)));
+        Some(Report { state, at_ms, vote, ..report })
+    };
+    for state in [ServerState::Following, ServerState::Looking] {
+        for [waits_here, waits_there, is_old] in
+            (0..8).map(|bits| [1, 2, 4].map(|bit| bits & bit != 0))
+        {
+            let own = voter(ServerState::Following, waits_here, 1000);
+            let other = voter(state, waits_there, if is_old { 299 } else { 300 });
+            let found = with_reports([own, other, None], |voters| is_deserted(voters, leader, 700));
+            let expected = waits_here && !is_old && (waits_there || state == ServerState::Looking);
+            assert_eq!(found, expected, "{state:?} {waits_here} {waits_there} {is_old}");
+        }
+    }
+}
