@@ -39,9 +39,6 @@ pub fn run(rounds: u16, heartbeat_timeout_ms: u32) -> Result<()> {
         .config("syncLimit", 20)
         // A killed server replays less when it restarts.
         .config("snapCount", 20_000)
-        // A server that catches up by snapshot closes its clients. With this small tree and the
-        // default of 500, a survivor that joins the new leader a moment late can be sent one.
-        .config("commitLogCount", 20_000)
         .property(HEARTBEAT_TIMEOUT, heartbeat_timeout_ms);
     let mut clients = clients::start_all()?;
     with_ensemble(&options, |ensemble| {

@@ -43,7 +43,7 @@ pub trait History {
     /// snapshot that would have to be truncated.
     fn snapshot_zxid(&self) -> Zxid;
 
-    /// Whether replaying is cheaper than a snapshot (`zookeeper.snapshotSizeFactor`).
+    /// Whether a learner is better off with these entries than with a snapshot.
     fn is_worth_replaying(&self, after: Zxid, upto: Zxid) -> bool;
 
     /// The size of the entries after `after` that a snapshot would spare; `None` if they cannot be

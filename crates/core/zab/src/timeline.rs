@@ -10,13 +10,17 @@ use crate::sync_plan::EXTRA_REPLAY_MAX_BYTES;
 /// How many of the latest records can be compared. It is above the default of `snapCount`.
 const HASHES_MAX: usize = 1 << 17;
 
+/// This much of the log is replayed however small the tree is. It takes a moment, whereas a snapshot
+/// costs the learner its clients and its history.
+const REPLAY_MIN_BYTES: u64 = 64 << 20;
+
 /// How much of an old log is replayed for others rather than a snapshot sent to them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplayLimits {
     /// This many entries are always replayed, as Java keeps them in memory (`commitLogCount`).
     pub always: u64,
     /// Further entries are replayed as long as they take less than this many thousandths of the
-    /// snapshot's size (`zookeeper.snapshotSizeFactor`); `None` for no more.
+    /// snapshot's size (`zookeeper.snapshotSizeFactor`), or 64 MiB; `None` for no more.
     pub permille: Option<u64>,
 }
 
@@ -314,8 +318,11 @@ impl History for Timeline {
             return true;
         }
         self.replay_limits.permille.is_some_and(|permille| {
+            let bytes = self.bytes_between(after, extra);
             let budget = u128::from(self.snapshot_bytes) * u128::from(permille);
-            u128::from(self.bytes_between(after, extra)) * 1000 <= budget
+            // An empty learner has nothing to keep.
+            let is_little_behind = after > Zxid::ZERO && bytes <= REPLAY_MIN_BYTES;
+            is_little_behind || u128::from(bytes) * 1000 <= budget
         })
     }
 }
@@ -456,13 +463,25 @@ mod tests {
     }
 
     #[test]
+    fn a_learner_that_is_a_little_behind_gets_the_log_however_small_the_tree_is() {
+        let mut timeline = Timeline::new(Zxid::ZERO, 500, ReplayLimits::default());
+        (1..=60_000).for_each(|c| timeline.append(at(1, c), 1024, RecordHash(c)));
+        timeline.snapshot_written(at(1, 60_000), 500);
+        assert!(timeline.is_worth_replaying(at(1, 1), at(1, 60_000)));
+        assert!(!timeline.is_worth_replaying(Zxid::ZERO, at(1, 60_000)), "it is empty");
+        (60_001..=70_000).for_each(|c| timeline.append(at(1, c), 1024, RecordHash(c)));
+        timeline.snapshot_written(at(1, 70_000), 500);
+        assert!(!timeline.is_worth_replaying(at(1, 1), at(1, 70_000)), "68 MiB");
+    }
+
+    #[test]
     fn old_entries_are_replayed_while_they_are_cheaper_than_the_snapshot() {
-        let mut timeline = Timeline::new(at(1, 0), 10_000, ReplayLimits::default());
-        (1..=2000).for_each(|c| timeline.append(at(1, c), 10, RecordHash(c)));
+        let mut timeline = Timeline::new(at(1, 0), 1000 << 20, ReplayLimits::default());
+        (1..=2000).for_each(|c| timeline.append(at(1, c), 1 << 20, RecordHash(c)));
         assert!(timeline.is_worth_replaying(at(1, 0), at(1, 2000)), "all behind the snapshot");
-        timeline.snapshot_written(at(1, 2000), 10_000);
-        assert!(timeline.is_worth_replaying(at(1, 1500), at(1, 2000)));
-        assert!(!timeline.is_worth_replaying(at(1, 1000), at(1, 2000)), "10,000 bytes for 3,300");
+        timeline.snapshot_written(at(1, 2000), 2000 << 20);
+        assert!(timeline.is_worth_replaying(at(1, 1400), at(1, 2000)));
+        assert!(!timeline.is_worth_replaying(at(1, 1000), at(1, 2000)), "1,000 MiB for 660");
         assert!(!timeline.is_worth_replaying(at(1, 1), at(1, 2000)));
         timeline.replay_limits = ReplayLimits { always: 1000, permille: None };
         assert!(timeline.is_worth_replaying(at(1, 1000), at(1, 2000)));

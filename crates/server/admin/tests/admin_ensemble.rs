@@ -269,13 +269,19 @@ fn a_member_is_not_restored_while_others_run() {
 
 /// An observer that missed 700 transactions, which are in a snapshot by now.
 #[test]
-fn the_log_is_replayed_as_far_as_commit_log_count_says() {
-    for (count, by) in [(1000, "diff_count"), (500, "snap_count")] {
-        let lines = format!("snapshotSizeFactor=-1\ncommitLogCount={count}");
-        let mut ensemble = Ensemble::start(&lines);
+fn the_log_is_replayed_by_default_and_else_as_far_as_commit_log_count_says() {
+    for (lines, by) in [
+        ("", "diff_count"),
+        ("snapshotSizeFactor=-1\ncommitLogCount=1000", "diff_count"),
+        ("snapshotSizeFactor=-1\ncommitLogCount=500", "snap_count"),
+    ] {
+        let mut ensemble = Ensemble::start(lines);
         let leader = ensemble.ask(3, "leader")["leader_id"].as_u64().unwrap() as usize;
         let before = ensemble.ask(leader, "monitor")[by].as_i64().unwrap();
-        ensemble.servers.pop().unwrap().stop();
+        // A session at the observer shows that it has a history.
+        let observer = ensemble.servers.pop().unwrap();
+        let _session = Client::connect(observer.address().unwrap(), &Hello::default()).unwrap();
+        observer.stop();
         let address = ensemble.servers[leader - 1].address().unwrap();
         let mut client = Client::connect(address, &Hello::default()).unwrap();
         let set = request::set_data(Some("/"), Some(b"x"), -1);
@@ -286,7 +292,7 @@ fn the_log_is_replayed_as_far_as_commit_log_count_says() {
         assert_eq!(administer(admin, "GET", path, b"").status, 200);
         ensemble.servers.push(launch(&ensemble.folder, 3));
         wait_until("the observer is back", || ensemble.is_ready(3));
-        assert_eq!(ensemble.ask(leader, "monitor")[by], before + 1, "{count}");
+        assert_eq!(ensemble.ask(leader, "monitor")[by], before + 1, "{lines}");
         let in_flight = format!("cnt_inflight_{by}");
         assert!(moved(&ensemble, leader, &[&in_flight]), "{in_flight}");
         ensemble.servers.into_iter().for_each(Server::stop);

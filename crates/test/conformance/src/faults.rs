@@ -201,7 +201,7 @@ fn ensemble(options: &Options) -> Result<EnsembleOptions, Error> {
         .property("zookeeper.snapCount", 3000)
         .property("zookeeper.commitLogCount", 200)
         // A server that returns late gets a snapshot with the one, and old logs with the other.
-        .property("zookeeper.snapshotSizeFactor", [1, 1_000_000][options.seed as usize % 2]);
+        .property("zookeeper.snapshotSizeFactor", [-1, 1_000_000][options.seed as usize % 2]);
     let ensemble = if options.linearizable_reads || options.reads == Reads::Strict {
         ensemble.property(LINEARIZABLE_READS, options.linearizable_reads)
     } else {

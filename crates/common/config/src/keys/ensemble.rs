@@ -206,7 +206,8 @@ pub(super) static KEYS: &[KeySpec] = &[
         ("0.33", "ratio"),
         Double,
         MEMBER,
-        "Learners sync from the log on disk up to this share of a snapshot's size"
+        "Learners sync from the log on disk up to this share of a snapshot's size, and at least \
+         64 MiB; negative disables it"
     ),
     prop!(
         "messageTracker.BufferSize",
