@@ -168,6 +168,8 @@ fn cursors(events: &[Event], live_bytes: &Arc<AtomicUsize>) -> Vec<(ConnId, Even
         lists.extend(watchers.iter().map(|watcher| (*watcher, list.clone())));
     }
     lists.sort_by_key(|(watcher, list)| (*watcher, batch.first(list)));
+    // A watcher that pauses keeps the batch, and spare capacity would count against its share.
+    batch.frames.shrink_to_fit();
     live_bytes.fetch_add(batch.memory_bytes(), Relaxed);
     batch.live_bytes = Some(live_bytes.clone());
     let batch = Arc::new(batch);

@@ -35,6 +35,8 @@ pub(crate) struct MemoryUsage {
     watches: AtomicUsize,
     connections: AtomicUsize,
     unsent: AtomicUsize,
+    /// The unsent watch events that connections share.
+    events: AtomicUsize,
     /// What requests of the admin port hold. The sums change only under the lock of `holders`.
     holders: Mutex<HashMap<Holder, usize>>,
     administrators: AtomicUsize,
@@ -105,6 +107,21 @@ impl MemoryUsage {
         WatchMemory { share: left - left / 4, headroom: left / 4, max: left + margin }
     }
 
+    pub(crate) fn update_events(&self, bytes: usize) {
+        self.events.store(bytes, Relaxed);
+    }
+
+    /// At most this much is held by the watch events that connections share.
+    pub(crate) fn events(&self) -> usize {
+        self.events.load(Relaxed)
+    }
+
+    /// Whether unsent output holds more than half of the free memory. The rest is left to writes.
+    pub(crate) fn is_output_above_share(&self) -> bool {
+        let free = self.share(self.watches.load(Relaxed) + self.connections.load(Relaxed));
+        self.events() + self.unsent.load(Relaxed) > free / 2
+    }
+
     /// Replaces what an I/O thread has published before.
     pub(crate) fn update_connections(&self, old: ConnectionMemory, new: ConnectionMemory) {
         self.connections.fetch_add(new.connections.wrapping_sub(old.connections), Relaxed);
@@ -126,5 +143,23 @@ impl MemoryUsage {
         let Some(limit) = self.limit else { return usize::MAX };
         let used = self.reserved() + self.tree.load(Relaxed) + others;
         limit.saturating_sub(used).max(limit / CLIENT_MIN_DIVISOR)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unsent_output_has_half_of_the_free_memory_and_no_bound_without_a_limit() {
+        for (limit, events_mib, is_above) in
+            [(Some(1064 << 20), 390, false), (Some(1064 << 20), 410, true), (None, 2000, false)]
+        {
+            let usage = MemoryUsage::new(limit);
+            let copied = ConnectionMemory { connections: 0, unsent: 100 << 20 };
+            usage.update_connections(ConnectionMemory::default(), copied);
+            usage.update_events(events_mib << 20);
+            assert_eq!(usage.is_output_above_share(), is_above, "{limit:?} {events_mib}");
+        }
     }
 }

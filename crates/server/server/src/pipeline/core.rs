@@ -220,6 +220,7 @@ impl Core {
         announce_users(&mut self.users, shared, &self.outputs);
         shared.memory.update_tree(&tree);
         shared.memory.update_watches(&mut watches);
+        shared.memory.update_events(self.peer.memory().events);
         shared.history.set_room(shared.memory.left());
         if self.outputs.clients.are_limits_outdated(&tree) {
             self.outputs.clients.reload_limits(&mut tree, &mut watches);

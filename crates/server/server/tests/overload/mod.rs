@@ -199,10 +199,36 @@ fn a_client_that_pipelines_costly_reads_lets_others_pass() {
     assert!(sent < COUNTS, "all of them came first");
 }
 
+/// With the limit, their events fit only if they are counted once.
+#[test]
+fn watchers_that_pause_get_all_their_events() {
+    const EVENTS: usize = 40;
+    for settings in [&[LONG_TIMEOUT][..], &[LONG_TIMEOUT, "oxkeeper.memoryLimit=250m"]] {
+        let server = Running::start(settings, "");
+        let mut writer = long_timeout_client(&server);
+        let path = format!("/{}", "n".repeat(900_000));
+        writer.create(&path, b"", 0).unwrap();
+        let mut watchers: Vec<_> = (0..10).map(|_| long_timeout_client(&server)).collect();
+        for watcher in &mut watchers {
+            watcher.call(OpCode::AddWatch, &request::path_version(Some(&path), 0)).unwrap();
+        }
+        for _ in 0..EVENTS {
+            writer.set_data(&path, b"", -1).unwrap();
+        }
+        // The server looks for stalled connections once a second.
+        std::thread::sleep(Duration::from_millis(2500));
+        for watcher in &mut watchers {
+            for _ in 0..EVENTS {
+                assert!(matches!(watcher.receive(), Ok(Packet::Event(_))), "{settings:?}");
+            }
+        }
+    }
+}
+
 /// A watcher cannot notice a dropped event, but it resynchronizes after a disconnect.
 #[test]
 fn a_watcher_that_reads_nothing_is_closed_and_nothing_is_left_out() {
-    let server = Running::start(&[LONG_TIMEOUT], "");
+    let server = Running::start(&[LONG_TIMEOUT, "oxkeeper.memoryLimit=200m"], "");
     let (mut writer, mut watcher) = (long_timeout_client(&server), long_timeout_client(&server));
     // Events contain the path, so a long one quickly fills the socket buffers.
     let path = format!("/{}", "n".repeat(900_000));

@@ -6,8 +6,8 @@ use crate::clients::io::send_buffer::SendBuffer;
 pub(in crate::clients) const TURN_BYTES: usize = 128 << 10;
 /// A connection with more unsent events is sent new ones at the rate at which they come.
 const EVENTS_BEHIND_BYTES: usize = 4 << 20;
-/// A connection that does not read is closed when more bytes of watch events wait for it.
-const EVENTS_MAX_BYTES: usize = 16 << 20;
+/// A connection with more unread events is closed when the memory for output is used up.
+const EVENT_BACKLOG_BYTES: usize = 16 << 20;
 
 /// The pace of a connection's output.
 #[derive(Debug, Default)]
@@ -56,7 +56,7 @@ impl Pacing {
         self.extra_bytes > 0
     }
 
-    pub(crate) fn has_too_many_events(&self, out: &SendBuffer) -> bool {
-        self.copied_event_bytes + out.event_backlog_bytes() > EVENTS_MAX_BYTES
+    pub(crate) fn has_many_events(&self, out: &SendBuffer) -> bool {
+        self.copied_event_bytes + out.event_backlog_bytes() > EVENT_BACKLOG_BYTES
     }
 }

@@ -126,9 +126,9 @@ impl Conn {
         self.out.reply_bytes() > OUT_PAUSE_BYTES
     }
 
-    /// Whether the unsent watch events exceed their limit.
+    /// Whether the client leaves many watch events unread.
     pub(in crate::clients) fn has_event_backlog(&self) -> bool {
-        self.readiness.is_blocked() && self.pacing.has_too_many_events(&self.out)
+        self.readiness.is_blocked() && self.pacing.has_many_events(&self.out)
     }
 
     /// Whether the connection has input for which no readiness event will come.

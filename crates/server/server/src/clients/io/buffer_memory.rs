@@ -105,7 +105,8 @@ impl IoThread<'_> {
     }
 
     fn close_largest(&mut self, now_ms: i64) {
-        let mut stalled_bytes = 0;
+        let mut stalled_reply_bytes = 0;
+        let mut stalled_event_bytes = 0;
         let mut is_any_blocked = false;
         let mut largest: Vec<(usize, ConnId)> = Vec::new();
         for conn in self.conns.values() {
@@ -118,7 +119,9 @@ impl IoThread<'_> {
             } else {
                 0
             };
-            stalled_bytes += shared;
+            let events = if is_stalled { conn.out.event_bytes() } else { 0 };
+            stalled_reply_bytes += shared - events;
+            stalled_event_bytes += events;
             let bytes = conn.inbound.capacity() + unsent + shared;
             if bytes >= CLOSED_MIN_BYTES {
                 largest.push((bytes, conn.id));
@@ -126,6 +129,9 @@ impl IoThread<'_> {
         }
         self.memory.searched_ms = now_ms;
         self.memory.check_ms = is_any_blocked.then_some(now_ms + STALLED_MS);
+        // An event is in memory once, however many watchers have yet to read it.
+        let stalled_bytes =
+            stalled_reply_bytes + stalled_event_bytes.min(self.shared.memory.events());
         // The other I/O threads close their share.
         let threads = self.clients.inboxes.len();
         let mut excess = self.shared.memory.buffer_excess(stalled_bytes).div_ceil(threads);

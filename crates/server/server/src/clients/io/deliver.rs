@@ -176,13 +176,15 @@ impl IoThread<'_> {
             }
             conn.out.push_events(events, conn.identities.ids().clone());
         }
-        if conn.has_event_backlog() {
+        if conn.has_event_backlog() && self.shared.memory.is_output_above_share() {
             warn!(
-                "Closing session {}: {} does not read its watch events, {} bytes are queued",
+                "Closing session {}: {} does not read its watch events, {} bytes are queued, and \
+                 oxkeeper.memoryLimit leaves no room for more",
                 conn.session_text(),
                 net::java_address(conn.address),
                 conn.out.owned_bytes() + conn.out.shared_bytes()
             );
+            super::buffer_memory::count_closed(self.shared, conn);
             self.close(id);
         } else if conn.pacing.is_behind() {
             self.mark_dirty(id);

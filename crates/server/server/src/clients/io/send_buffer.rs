@@ -132,6 +132,11 @@ impl SendBuffer {
         self.of_queue(|queue| queue.shared_bytes() + queue.event_bytes())
     }
 
+    /// The watch events among [`SendBuffer::shared_bytes`].
+    pub(super) fn event_bytes(&self) -> usize {
+        self.of_queue(SendQueue::event_bytes)
+    }
+
     /// See [`SendQueue::event_backlog_bytes`].
     pub(in crate::clients) fn event_backlog_bytes(&self) -> usize {
         self.of_queue(SendQueue::event_backlog_bytes)

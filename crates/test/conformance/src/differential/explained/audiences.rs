@@ -30,7 +30,8 @@ const APPLICATIONS: &[Entry] = &[
     ),
     (
         "A client that does not read its events is disconnected",
-        "That happens above 16 MiB of unread watch events. Java queues them without a limit.",
+        "That happens when unread watch events hold [half of the free memory](limits.md#connections). \
+         Java queues them until it runs out of memory.",
     ),
     (
         "Backpressure depends on the connection",
