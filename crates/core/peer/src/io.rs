@@ -509,6 +509,12 @@ pub enum IoItem {
         /// Whether the connection is to be closed once the frame is sent.
         close: bool,
     },
+    /// The connection's session has requests of an earlier connection in the core: call
+    /// [`crate::Fence::follow_earlier_requests`]. It precedes [`IoItem::Session`].
+    FollowEarlierRequests {
+        /// The connection.
+        conn: ConnId,
+    },
     /// The handshake's answer: the next `len` bytes are its frame.
     Session {
         /// The connection.

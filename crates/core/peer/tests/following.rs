@@ -408,7 +408,7 @@ fn few_reconnects_of_a_session_wait_for_the_leader() {
     follower.dial_as(ConnId(11), SessionId(7));
     assert_eq!(follower.closed, [(ConnId(10), CloseReason::TooManyReconnects)]);
 
-    follower.hear([FromLeader::Revalidate { session, valid: true }]);
+    follower.hear([FromLeader::Revalidate { session, valid: true, record: None }]);
     follower.closed.clear();
     follower.dial_as(ConnId(12), session);
     assert_eq!(follower.closed, []);

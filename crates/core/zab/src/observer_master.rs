@@ -173,8 +173,8 @@ impl ObserverMaster {
                     self.close(observer, Closed::Misbehaved(misbehaved));
                 }
             }
-            Input::Revalidated { learner, session, valid } => {
-                self.send_packet(learner, FromLeader::Revalidate { session, valid });
+            Input::Revalidated { learner, session, valid, record } => {
+                self.send_packet(learner, FromLeader::Revalidate { session, valid, record });
             }
             Input::SyncDone(observer) => self.send_packet(observer, FromLeader::Sync),
             Input::ReadBarrierDone(observer) => self.send_packet(observer, FromLeader::ReadBarrier),
@@ -185,7 +185,7 @@ impl ObserverMaster {
             | Input::HandOver(_)
             | Input::Durable(_)
             | Input::Propose { .. }
-            | Input::Sync { .. }
+            | Input::Sync(_)
             | Input::ReadBarrier
             | Input::VoterLooking { .. }
             | Input::Oracle { .. }

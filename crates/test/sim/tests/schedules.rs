@@ -171,6 +171,8 @@ schedules! {
     keep_java_leader
     keep_killed
     keep_minority
+    keep_move_lost
+    keep_move_uncommitted
     keep_moved
     keep_moved_to_leader
     keep_moved_to_master
@@ -212,10 +214,14 @@ schedules! {
     reconfig_rumored
     reconfig_undecided
     reconfig_zombies
+    reconnect_follows_own_write
+    reconnect_without_disks
     recover_old_majority
     recover_tie
     session_closed_by_operator
     slow_disk
+    sync_before_early_commit
+    sync_holds_no_write
     transfer_keeps_clients
     transfer_leaving
     transfer_mixed
@@ -223,6 +229,7 @@ schedules! {
     transfer_target_lags
     trunc_power
     xid_reused_at_observer
+    xid_reused_before_move
     xid_reused_behind_sync
     xid_reused_in_failover
     zabspec_1

@@ -13,7 +13,7 @@
 //! it had been disconnected.
 //!
 //! Invariant: a connection is kept only if the next leader has a later epoch, the tree was only
-//! appended to, and the session has neither moved nor changed its timeout.
+//! appended to, the log shows it as the last of its session, and the timeout has not changed.
 
 use std::collections::BTreeSet;
 
@@ -53,7 +53,7 @@ pub enum NotKept {
     Snapshot,
     /// The server list has changed.
     Reconfigured,
-    /// The session has reconnected elsewhere.
+    /// The session has reconnected elsewhere, or the record of its reconnect here is lost.
     SessionMoved,
 }
 

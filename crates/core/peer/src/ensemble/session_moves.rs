@@ -5,9 +5,12 @@
 //! (ZOOKEEPER-710). So the leader logs each reconnect as a failed request of the session, which
 //! changes nothing and which Java reads, and every server closes its older connection on applying it.
 //!
-//! Invariant: a reconnect is accepted only after its record is committed, and the session's next
-//! record is proposed only after that answer. So every record that a learner receives after the
-//! answer is of a later reconnect.
+//! The leader accepts a reconnect as soon as it has proposed the record, and names its zxid in the
+//! answer. Whatever the new connection writes or syncs follows the record, so only reads can come
+//! before its commit.
+//!
+//! Invariant: a connection outlives its leader only if the next leader's history has its record, and
+//! no later one of the session. So at most one connection of a session is kept.
 
 use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, xid};
 use zab::wire::ForwardedRequest;

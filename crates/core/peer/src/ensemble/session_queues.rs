@@ -47,7 +47,7 @@ pub(crate) struct Asked {
     pub(crate) origin: Origin,
     /// Kept for the next leader, in case this one does not commit it.
     pub(crate) request: ForwardedRequest,
-    /// The last zxid received before forwarding. The result is newer: an older transaction with
+    /// The last zxid known before forwarding. The result is newer: an older transaction with
     /// this xid belongs to an earlier connection of the session, perhaps to another server.
     pub(crate) behind: Zxid,
 }

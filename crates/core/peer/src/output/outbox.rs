@@ -176,6 +176,11 @@ impl Outbox {
         });
     }
 
+    /// See [`IoItem::FollowEarlierRequests`].
+    pub(crate) fn follow_earlier_requests(&mut self, conn: ConnId) {
+        self.batch_for(conn).items.push(IoItem::FollowEarlierRequests { conn });
+    }
+
     /// Tells I/O thread `io` that its read barriers up to `number` have ended.
     pub(crate) fn answer_read_barrier(&mut self, io: u16, number: u64, is_confirmed: bool) {
         assert!(self.events().is_empty(), "an event is queued before a reader sees its change");

@@ -126,6 +126,9 @@ impl Peer {
             Pending::Read { origin, body, .. } if origin.op == OpCode::Sync => {
                 self.outbox.answer_sync(&origin, &body, self.settings.limits, zxid);
             }
+            Pending::Sync { origin, body } => {
+                self.outbox.answer_sync(&origin, &body, self.settings.limits, zxid);
+            }
             Pending::Read { origin, ids, body } => {
                 self.fenced_read(origin, &ids, &body, tree, watches);
             }
@@ -174,7 +177,7 @@ impl Peer {
         watches: &mut Watches,
     ) -> Option<Origin> {
         self.ensemble.as_mut()?.reconfigurations.applied(record);
-        self.note_session_move(record, tree);
+        self.note_session_move(record);
         planted!(ForwardedTwice => if self.paused_epoch().is_some() {
             return None;
         });

@@ -4,12 +4,13 @@ use proto::jute::Put;
 use proto::{ConnectResponse, OpCode, Request, SessionId, Txn, TxnRecord, Zxid, planted, session};
 use rbac::Document;
 use tree::DataTree;
-use zab::leader::{Leader, LearnerId};
+use zab::leader::LearnerId;
 use zab::member::Member;
 use zab::wire::{ForwardedRequest, Payload, Touched, decode_touched, encode_touched};
 use zab::{leader, learner, member};
 
 use super::{Authority, Peer};
+use crate::ensemble::leading::EarlyRequest;
 use crate::ensemble::learning::{Learning, SyncOrigin};
 use crate::ensemble::session_moves::{is_move, move_record};
 use crate::ensemble::session_queues::Waiting;
@@ -81,10 +82,6 @@ impl Peer {
             let to = Destination::Client(connect);
             return self.request_revalidation(origin.session, Reconnect { to, timeout_ms });
         }
-        if authority == Authority::Leader && self.logs_move_of(connect.session) {
-            let to = Destination::Client(connect);
-            return self.move_session(origin.session, Reconnect { to, timeout_ms }, tree);
-        }
         match self.sessions.reopen(connect.session, timeout_ms, connect.conn, now_ms) {
             Some(Some(old)) => self.outbox.close(old, CloseReason::Reconnected),
             Some(None) => {}
@@ -97,7 +94,10 @@ impl Peer {
             }
             None => return self.refuse_session(&origin),
         }
-        self.accept_session(&origin, timeout_ms);
+        if authority == Authority::Leader {
+            self.log_move(connect.session, tree);
+        }
+        self.accept_reconnect(&origin, timeout_ms);
     }
 
     /// Makes the transaction for a global session that has its id.
@@ -137,6 +137,17 @@ impl Peer {
         self.outbox.answer_handshake(origin, &response, Some(origin.session));
     }
 
+    /// As in Java, a session's requests to one server keep their order across a reconnect.
+    fn accept_reconnect(&mut self, origin: &Origin, timeout_ms: i32) {
+        let session = origin.session;
+        if self.pipeline.owes_reply_to(session)
+            || self.ensemble.as_ref().is_some_and(|ensemble| ensemble.queues.waits(session))
+        {
+            self.outbox.follow_earlier_requests(origin.conn);
+        }
+        self.accept_session(origin, timeout_ms);
+    }
+
     pub(super) fn refuse_session(&mut self, origin: &Origin) {
         self.notices.push(Notice::SessionRefused { conn: origin.conn, session: origin.session });
         let response = ConnectResponse::refused(self.read_only_flag(origin));
@@ -171,9 +182,10 @@ impl Peer {
         timeout_ms: i32,
         tree: &DataTree,
     ) {
-        if self.logs_move_of(session) {
-            let to = Destination::Learner(learner);
-            return self.move_session(session, Reconnect { to, timeout_ms }, tree);
+        let leading = self.expect_leading();
+        if !leading.is_serving() {
+            let request = EarlyRequest::Revalidate { session, timeout_ms };
+            return leading.hold_until_serving(learner, request);
         }
         let now_ms = self.now.monotonic_ms;
         // A local session cannot move.
@@ -186,83 +198,25 @@ impl Peer {
             self.close_moved(session, old);
         }
         let valid = moved.is_some();
-        self.feed(member::Input::Leader(leader::Input::Revalidated { learner, session, valid }));
+        let record = if valid { self.log_move(session, tree) } else { None };
+        let input = leader::Input::Revalidated { learner, session, valid, record };
+        self.feed(member::Input::Leader(input));
     }
 
-    /// Whether this server, as a leader, logs a reconnect of the session.
-    fn logs_move_of(&self, session: SessionId) -> bool {
-        self.ensemble().kept.is_enabled() && !self.sessions.is_local(session)
-    }
-
-    /// Accepts a reconnect once it is logged, or refuses it.
-    fn move_session(&mut self, session: SessionId, reconnect: Reconnect, tree: &DataTree) {
-        let ensemble = self.ensemble_mut();
-        let is_first = !ensemble.reconnects.contains(session);
-        ensemble.reconnects.push(session, reconnect);
-        if is_first && ensemble.role.is_serving() {
-            self.log_next_move(session, tree);
+    /// Proposes the record of a reconnect, if this leader logs it, and returns its zxid.
+    fn log_move(&mut self, session: SessionId, tree: &DataTree) -> Option<Zxid> {
+        if !self.ensemble().kept.is_enabled() || self.sessions.is_local(session) {
+            return None;
         }
-    }
-
-    /// Logs the reconnects that arrived before this leader served.
-    pub(super) fn log_early_moves(&mut self, tree: &DataTree) {
-        let sessions: Vec<SessionId> = self.ensemble().reconnects.sessions().collect();
-        for session in sessions {
-            self.log_next_move(session, tree);
-        }
-    }
-
-    /// Proposes the record of the session's oldest reconnect. If the session has ended, all its
-    /// reconnects are refused.
-    fn log_next_move(&mut self, session: SessionId, tree: &DataTree) {
-        let now_ms = self.now.monotonic_ms;
-        while let Some(reconnect) = self.ensemble().reconnects.oldest(session) {
-            let timeout_ms = reconnect.timeout_ms;
-            let is_here = matches!(reconnect.to, Destination::Client(_));
-            let moved = match reconnect.to {
-                Destination::Client(Connect { conn, .. }) => {
-                    self.sessions.reopen(session, timeout_ms, conn, now_ms)
-                }
-                Destination::Learner(learner) => {
-                    self.sessions.reopen_at(session, timeout_ms, learner, now_ms)
-                }
-            };
-            let Some(old) = moved else {
-                self.answer_move(session);
-                continue;
-            };
-            match old {
-                Some(old) if is_here => self.outbox.close(old, CloseReason::Reconnected),
-                Some(old) => self.close_moved(session, old),
-                None => {}
-            }
-            self.propose(tree, move_record(session));
-            if let Some(zxid) = self.member().and_then(Member::leader).map(Leader::proposed) {
-                self.sessions.set_connected_at(session, zxid);
-            }
-            return;
-        }
-    }
-
-    /// Answers the oldest reconnect of the session, which may have been closed meanwhile.
-    fn answer_move(&mut self, session: SessionId) {
-        let valid = self.sessions.open_timeout_ms(session).is_some();
-        self.sessions.touch(session, self.now.monotonic_ms);
-        let Some(reconnect) = self.ensemble_mut().reconnects.pop(session) else { return };
-        match reconnect.to {
-            Destination::Client(connect) if valid => {
-                self.accept_session(&Origin::of_connect(&connect), reconnect.timeout_ms)
-            }
-            Destination::Client(connect) => self.refuse_session(&Origin::of_connect(&connect)),
-            Destination::Learner(learner) => {
-                let input = leader::Input::Revalidated { learner, session, valid };
-                self.feed(member::Input::Leader(input));
-            }
-        }
+        // A leader without a next zxid has stepped down, and its answer reaches no learner.
+        let zxid = self.member()?.leader()?.next_zxid()?;
+        self.propose(tree, move_record(session));
+        self.sessions.set_connected_at(session, zxid);
+        Some(zxid)
     }
 
     /// Acts on a transaction that shows a reconnect, before it is applied.
-    pub(super) fn note_session_move(&mut self, record: &TxnRecord, tree: &DataTree) {
+    pub(super) fn note_session_move(&mut self, record: &TxnRecord) {
         let session = record.header.client_id;
         let zxid = record.header.zxid;
         let connected_at = if is_move(record) { self.sessions.connected_at(session) } else { None };
@@ -274,13 +228,6 @@ impl Peer {
                 zxid.epoch() > epoch.0 && !matches!(record.txn, Txn::CloseSession { .. });
             if is_elsewhere || is_later_move {
                 self.close_kept_session(session, NotKept::SessionMoved);
-            }
-        } else if self.is_leading() {
-            // A client's request may have the xid of a move too, so the zxid has to match.
-            if connected_at == Some(zxid) {
-                self.answer_move(session);
-                self.log_next_move(session, tree);
-                self.drain_member_outputs(tree);
             }
         } else if is_later_move
             && self.upstream().logs_session_moves
@@ -312,23 +259,24 @@ impl Peer {
     }
 
     /// Handles the leader's answer about a session that reconnects here or at an observer.
-    pub(super) fn revalidated(&mut self, session: SessionId, valid: bool) {
+    pub(super) fn revalidated(&mut self, session: SessionId, valid: bool, record: Option<Zxid>) {
         // A faulty leader may answer what was not asked.
         let Some(Reconnect { to, timeout_ms }) = self.ensemble_mut().reconnects.pop(session) else {
             return;
         };
         match to {
             Destination::Client(connect) if valid => {
-                self.revalidated_here(&Origin::of_connect(&connect), session, timeout_ms)
+                self.revalidated_here(&Origin::of_connect(&connect), timeout_ms, record)
             }
             Destination::Client(connect) => self.refuse_session(&Origin::of_connect(&connect)),
             Destination::Learner(observer) => {
-                self.revalidated_for_observer(observer, session, timeout_ms, valid)
+                self.revalidated_for_observer(observer, session, timeout_ms, valid, record)
             }
         }
     }
 
-    fn revalidated_here(&mut self, origin: &Origin, session: SessionId, timeout_ms: i32) {
+    fn revalidated_here(&mut self, origin: &Origin, timeout_ms: i32, record: Option<Zxid>) {
+        let session = origin.session;
         let now_ms = self.now.monotonic_ms;
         // The session may be new to this server: its transaction is still in flight.
         if self.sessions.open_timeout_ms(session).is_none() {
@@ -337,9 +285,10 @@ impl Peer {
         if let Some(Some(old)) = self.sessions.reopen(session, timeout_ms, origin.conn, now_ms) {
             self.outbox.close(old, CloseReason::Reconnected);
         }
-        self.sessions.set_connected_at(session, self.last_proposed());
+        // A leader of 0.3.0 names no record, and answers when it has committed it.
+        self.sessions.set_connected_at(session, record.unwrap_or(self.committed_upto()));
         self.expect_learning().touch(session);
-        self.accept_session(origin, timeout_ms);
+        self.accept_reconnect(origin, timeout_ms);
         if !self.upstream().logs_session_moves {
             self.sync_after_reconnect(session);
         }
@@ -352,6 +301,7 @@ impl Peer {
         session: SessionId,
         timeout_ms: i32,
         valid: bool,
+        record: Option<Zxid>,
     ) {
         if valid {
             let now_ms = self.now.monotonic_ms;
@@ -361,7 +311,7 @@ impl Peer {
             }
             self.expect_learning().touch(session);
         }
-        let input = leader::Input::Revalidated { learner: observer, session, valid };
+        let input = leader::Input::Revalidated { learner: observer, session, valid, record };
         self.feed(member::Input::Leader(input));
     }
 
@@ -494,10 +444,6 @@ impl Peer {
     }
 
     fn expire(&mut self, session: SessionId, tree: &DataTree) {
-        // A client cannot ping while its reconnect waits for the log.
-        if self.is_leading() && self.ensemble().reconnects.contains(session) {
-            return;
-        }
         if let Some(timeout_ms) = self.sessions.open_timeout_ms(session) {
             self.notices.push(Notice::SessionExpired { session, timeout_ms });
             self.end_session(session, tree);

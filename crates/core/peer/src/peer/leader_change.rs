@@ -10,12 +10,14 @@
 
 use proto::{OpCode, SessionId, Zxid};
 use tree::{DataTree, Watches};
+use zab::history::History;
 use zab::wire::ConfigText;
 use zab::{Epoch, ServerState, leader, learner, member};
 
 use super::{Authority, Ensemble, Peer};
 use crate::ensemble::Role;
 use crate::ensemble::kept_clients::{AfterRole, Overdue, Pause, RoleEnd};
+use crate::ensemble::leading::EarlyRequest;
 use crate::ensemble::session_queues::{Asked, SessionQueues, Waiting};
 use crate::sessions::reconnects::Reconnects;
 use crate::write::outstanding::Outstanding;
@@ -74,7 +76,7 @@ impl Peer {
         let Ensemble { role, queues, reconnects, .. } = self.ensemble();
         let is_role_idle = match role {
             Role::Idle => false,
-            Role::Leading(leading) => !leading.has_client_sync(),
+            Role::Leading(_) => true,
             Role::Learning(learning) => !learning.has_unanswered_sync() && queues.is_empty(),
         };
         role.is_serving() && is_role_idle && reconnects.is_empty() && !self.pipeline.owes_reply()
@@ -242,16 +244,21 @@ impl Peer {
         if let Err(reason) = self.check_kept_clients(tree) {
             self.close_kept_clients(reason);
         }
+        self.close_unrecorded_reconnects();
         self.sessions.restart_timeouts(self.now.monotonic_ms);
         if self.paused_epoch().is_none() {
             set_config(self.ensemble().member.config(), self.now.wall_ms, tree, watches);
         }
         self.emit(Output::Serve(self.state()));
         if self.is_leading() {
-            for early in self.expect_leading().begin_serving() {
-                self.forwarded(early.learner, early.request, tree);
+            for (learner, early) in self.expect_leading().begin_serving() {
+                match early {
+                    EarlyRequest::Forwarded(request) => self.forwarded(learner, request, tree),
+                    EarlyRequest::Revalidate { session, timeout_ms } => {
+                        self.revalidate(learner, session, timeout_ms, tree);
+                    }
+                }
             }
-            self.log_early_moves(tree);
         } else {
             self.expect_learning().begin_serving();
         }
@@ -267,6 +274,16 @@ impl Peer {
         }
         let Some(epoch) = self.current_epoch() else { return Ok(()) };
         kept.check_next_role(epoch, self.is_leading() || self.upstream().logs_session_moves)
+    }
+
+    /// Closes the paused connections whose move was lost with the old leader. The session's earlier
+    /// connection may have been kept elsewhere.
+    fn close_unrecorded_reconnects(&mut self) {
+        let Some(epoch) = self.paused_epoch() else { return };
+        let end = self.ensemble().history.timeline().floor(Epoch(epoch.0 + 1).start());
+        for session in self.sessions.connected_after(end.unwrap_or(Zxid::ZERO)) {
+            self.close_kept_session(session, NotKept::SessionMoved);
+        }
     }
 
     /// Ends the pause: submits what is unanswered, and then what has arrived since.
@@ -313,12 +330,14 @@ impl Peer {
             Waiting::Here(Pending::CloseLocal { origin }) => {
                 self.client_request(origin.request([].into()), &[], tree);
             }
-            Waiting::Here(refusal @ Pending::Refusal { origin, .. }) => match self.authority() {
-                Authority::Leader => self.answer_after_syncs(origin.conn, refusal),
+            Waiting::Here(refusal @ Pending::Refusal { .. }) => match self.authority() {
+                Authority::Leader => self.pipeline.push(refusal),
                 _ => self.ensemble_mut().queues.push_local(session, refusal),
             },
             Waiting::ReconnectSync => {}
-            Waiting::Here(Pending::Txn { .. }) => unreachable!("transactions wait in the pipeline"),
+            Waiting::Here(Pending::Txn { .. } | Pending::Sync { .. }) => {
+                unreachable!("these wait only in the pipeline")
+            }
         }
     }
 

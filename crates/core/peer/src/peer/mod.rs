@@ -386,7 +386,7 @@ impl Peer {
 
     /// How many sessions reconnect here and wait for the leader's answer.
     pub fn pending_revalidations(&self) -> usize {
-        if self.learning().is_some() { self.ensemble().reconnects.sessions().len() } else { 0 }
+        self.ensemble.as_ref().map_or(0, |ensemble| ensemble.reconnects.session_count())
     }
 
     /// The result of [`Input::Reconfigure`], once there is one.

@@ -16,7 +16,7 @@ use zab::{leader, learner, member};
 
 use super::{Authority, Peer};
 use crate::clickhouse::{RemovalBudget, decode_forwarded};
-use crate::ensemble::leading::{Held, Source, SyncRequest};
+use crate::ensemble::leading::EarlyRequest;
 use crate::ensemble::learning::SyncOrigin;
 use crate::ensemble::reconfigure;
 use crate::ensemble::session_moves::refusal_of;
@@ -30,7 +30,7 @@ use crate::write::memory_budget::MemoryGrowth;
 use crate::write::pending::{Origin, Pending};
 use crate::write::prep::Prep;
 use crate::write::submission::{Prepared, Submission};
-use crate::{ConnId, Forwarded, Output, Reconfigure, RequestBatch};
+use crate::{Forwarded, Output, Reconfigure, RequestBatch};
 
 impl Peer {
     pub(super) fn client_requests(&mut self, batch: RequestBatch, tree: &DataTree) {
@@ -49,9 +49,9 @@ impl Peer {
             Authority::Leader | Authority::Another if self.sessions.of(request.conn).is_none() => {
                 self.outbox.close_unanswered(&Origin::of(&request), tree.last_processed());
             }
-            Authority::Leader => self.lead_client(request, body, tree),
+            Authority::Leader if request.op == OpCode::Sync => self.start_sync(&request, body),
             _ if !self.passes_local_session_check(authority, &request, body, tree) => {}
-            Authority::Alone => self.request(request, body, tree),
+            Authority::Alone | Authority::Leader => self.request(request, body, tree),
             Authority::Another => self.learn_request(request, body, tree),
             Authority::ReadOnly => self.read_only_request(request, body),
             // The connection is being closed with all others.
@@ -308,43 +308,12 @@ impl Peer {
         record.digest = None;
     }
 
-    // The order of requests and syncs on a leader.
+    // Syncs and forwarded requests, on a leader.
 
-    /// Starts a request of one of the leader's own clients, or holds it behind that client's sync.
-    fn lead_client(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        let source = Source::Client(request.conn);
-        if self.expect_leading().admits(source, request.op == OpCode::Sync) {
-            return self.start_own(request, body, tree);
-        }
-        let moves = self.sessions.moves(request.session);
-        self.expect_leading().hold(source, Held::Client { request, body: body.into(), moves });
-    }
-
-    fn start_own(&mut self, request: Forwarded, body: &[u8], tree: &DataTree) {
-        if request.op == OpCode::Sync {
-            self.start_sync(SyncRequest::Client {
-                origin: Origin::of(&request),
-                body: body.into(),
-            });
-        } else if self.passes_local_session_check(Authority::Leader, &request, body, tree) {
-            self.request(request, body, tree);
-        }
-    }
-
-    fn start_sync(&mut self, sync: SyncRequest) {
-        let token = self.expect_leading().begin_sync(sync);
-        self.feed(member::Input::Leader(leader::Input::Sync { token }));
-    }
-
-    /// Queues an answer so that it keeps its place among the requests of the connection.
-    pub(super) fn answer_after_syncs(&mut self, conn: ConnId, answer: Pending) {
-        let source = Source::Client(conn);
-        let leading = self.expect_leading();
-        if leading.admits(source, false) {
-            self.pipeline.push(answer);
-        } else {
-            leading.hold(source, Held::Answer(answer));
-        }
+    /// Queues a sync of one of the leader's own clients, and asks a quorum to confirm it.
+    fn start_sync(&mut self, request: &Forwarded, body: &[u8]) {
+        self.pipeline.push(Pending::Sync { origin: Origin::of(request), body: body.into() });
+        self.feed(member::Input::Leader(leader::Input::Sync(None)));
     }
 
     /// Handles a request forwarded by a learner.
@@ -354,16 +323,11 @@ impl Peer {
         request: ForwardedRequest,
         tree: &DataTree,
     ) {
-        let source = Source::Learner(learner);
-        let is_sync = request.op() == OpCode::Sync.code();
         let leading = self.expect_leading();
         if !leading.is_serving() {
-            leading.hold_until_serving(learner, request);
-        } else if !leading.admits(source, is_sync) {
-            let moves = self.sessions.moves(request.session());
-            self.expect_leading().hold(source, Held::Learner { learner, request, moves });
-        } else if is_sync {
-            self.start_sync(SyncRequest::Learner(learner));
+            leading.hold_until_serving(learner, EarlyRequest::Forwarded(request));
+        } else if request.op() == OpCode::Sync.code() {
+            self.feed(member::Input::Leader(leader::Input::Sync(Some(learner))));
         } else {
             self.order(learner, &request, tree);
         }
@@ -405,46 +369,6 @@ impl Peer {
         );
         if op == Some(OpCode::CloseSession) {
             self.sessions.set_closing(session);
-        }
-    }
-
-    /// Answers a sync that a quorum has confirmed, and starts the requests behind it.
-    pub(super) fn synced(&mut self, token: u64, tree: &DataTree) {
-        let (sync, mut released) = self.expect_leading().end_sync(token);
-        let source = sync.source();
-        match sync {
-            // The reply queues behind unapplied transactions.
-            SyncRequest::Client { origin, body } => {
-                self.pipeline.push(Pending::Read { origin, ids: [].into(), body });
-            }
-            SyncRequest::Learner(learner) => {
-                self.feed(member::Input::Leader(leader::Input::SyncDone(learner)));
-            }
-        }
-        while let Some(held) = self.expect_leading().next_released(source, &mut released) {
-            self.release(held, tree);
-        }
-    }
-
-    /// Starts a request that was held behind a sync. A write must not follow a reconnect that
-    /// overtook it, even if the session is back where it was.
-    fn release(&mut self, held: Held, tree: &DataTree) {
-        let is_sync = held.is_sync();
-        match held {
-            Held::Client { request, moves, .. } if moves < self.sessions.moves(request.session) => {
-                self.outbox.close_unanswered(&Origin::of(&request), tree.last_processed());
-            }
-            Held::Client { request, body, .. } => self.start_own(request, &body, tree),
-            Held::Learner { learner, .. } if is_sync => {
-                self.start_sync(SyncRequest::Learner(learner));
-            }
-            Held::Learner { learner, request, moves } => {
-                let is_stale = moves < self.sessions.moves(request.session())
-                    && request.op() != OpCode::CreateSession.code();
-                let request = if is_stale { refusal_of(&request) } else { request };
-                self.order(learner, &request, tree);
-            }
-            Held::Answer(answer) => self.pipeline.push(answer),
         }
     }
 
@@ -504,9 +428,11 @@ impl Peer {
         } else {
             ForwardedRequest::new(session, xid, op.code(), body, ids.cloned())
         };
-        let ensemble = self.ensemble_mut();
-        let asked = Asked { origin, request: request.clone(), behind: ensemble.history.last() };
-        ensemble.queues.push_forwarded(session, Waiting::Leader(asked));
+        // An observer gets the record of a move after it has accepted the connection.
+        let connected_at = self.sessions.connected_at(session).unwrap_or(Zxid::ZERO);
+        let behind = self.last_proposed().max(connected_at);
+        let asked = Asked { origin, request: request.clone(), behind };
+        self.ensemble_mut().queues.push_forwarded(session, Waiting::Leader(asked));
         self.forward(request);
     }
 

@@ -190,7 +190,7 @@ impl Peer {
             Out::Commit { upto } => self.ensemble_mut().history.commit(upto),
             // The member has already handled these.
             Out::Proposed(_) | Out::Activate(_) | Out::TransferFailed(_) => {}
-            Out::Synced { token } => self.synced(token, tree),
+            Out::Synced => self.pipeline.confirm_sync(),
             Out::ReadBarrierConfirmed => self.read_barriers.confirm(self.committed_upto()),
             Out::ReadBarrierWanted(observer) => {
                 self.read_barriers.request(Waiter::Observer(observer))
@@ -241,7 +241,7 @@ impl Peer {
             Out::Established { epoch } => self.established(epoch),
             Out::Serve => self.expect_learning().synchronized(),
             Out::Pinged { zxid } => self.pinged(zxid),
-            Out::Revalidated { session, valid } => self.revalidated(session, valid),
+            Out::Revalidated { session, valid, record } => self.revalidated(session, valid, record),
             Out::Synced => self.sync_answered(),
             Out::ReadBarrierConfirmed => self.read_barriers.confirm(self.committed_upto()),
             Out::Ended(why) => self.role_ends(

@@ -18,12 +18,18 @@ pub enum Route {
 #[derive(Debug, Default, Clone, Copy)]
 pub struct Fence {
     with_core: u32,
+    follows_earlier_requests: bool,
 }
 
 impl Fence {
+    /// Sends the next request to the core, which has some of the session's earlier connection.
+    pub fn follow_earlier_requests(&mut self) {
+        self.follows_earlier_requests = true;
+    }
+
     /// Where the next request goes. [`Route::Core`] is to be followed by one [`Fence::answered`].
     pub fn route(&mut self, op: OpCode) -> Route {
-        if self.with_core == 0 && op.is_read() {
+        if self.with_core == 0 && !self.follows_earlier_requests && op.is_read() {
             return Route::Here;
         }
         self.route_to_core()
@@ -31,6 +37,7 @@ impl Fence {
 
     /// As [`Fence::route`], for a request that only the core may answer.
     pub fn route_to_core(&mut self) -> Route {
+        self.follows_earlier_requests = false;
         self.with_core += 1;
         Route::Core
     }

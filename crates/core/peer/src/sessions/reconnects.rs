@@ -1,4 +1,4 @@
-//! The reconnects that wait for an answer: a leader's for the log, and a learner's for its leader.
+//! The reconnects for which a learner awaits its leader's answer.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -7,8 +7,7 @@ use zab::leader::LearnerId;
 
 use crate::Connect;
 
-/// How many reconnects of one session may wait at a server. They are logged one after the other, so a
-/// long queue would delay its client's next attempt.
+/// How many reconnects of one session may wait at a server. Its client can use only the last.
 const RECONNECTS_MAX: usize = 8;
 
 /// A session's request for another connection.
@@ -23,7 +22,7 @@ pub(crate) struct Reconnect {
 pub(crate) enum Destination {
     /// At this server.
     Client(Connect),
-    /// At a learner of this leader, or at an observer of this observer master.
+    /// At an observer of this observer master.
     Learner(LearnerId),
 }
 
@@ -58,14 +57,6 @@ impl Reconnects {
         std::mem::take(&mut self.by_session).into_values().flatten().filter_map(handshake).collect()
     }
 
-    pub(crate) fn oldest(&self, session: SessionId) -> Option<&Reconnect> {
-        self.of(session).next()
-    }
-
-    pub(crate) fn contains(&self, session: SessionId) -> bool {
-        self.by_session.contains_key(&session)
-    }
-
     /// Whether another reconnect of the session to this server may wait.
     pub(crate) fn has_room_for(&self, session: SessionId) -> bool {
         self.count_here(session) < RECONNECTS_MAX
@@ -84,9 +75,9 @@ impl Reconnects {
         })
     }
 
-    /// The sessions that are reconnecting, by id.
-    pub(crate) fn sessions(&self) -> impl ExactSizeIterator<Item = SessionId> {
-        self.by_session.keys().copied()
+    /// How many sessions are reconnecting.
+    pub(crate) fn session_count(&self) -> usize {
+        self.by_session.len()
     }
 
     pub(crate) fn is_empty(&self) -> bool {

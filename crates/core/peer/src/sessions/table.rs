@@ -70,11 +70,9 @@ struct Session {
     conn: Option<ConnId>,
     /// The connection that the session has left for another server, which may still be open.
     left: Option<ConnId>,
-    /// The end of the history when the session last reconnected. A later record of a move belongs
-    /// to a later connection.
+    /// The session's last reconnect, as a place in the history. The writes of its earlier
+    /// connections are before it, and a later record of a move belongs to a later connection.
     connected_at: Zxid,
-    /// How often the session has reconnected.
-    moves: u64,
     /// The server through which its requests may come; `None` before the first request.
     owner: Option<Owner>,
     closing: bool,
@@ -212,7 +210,6 @@ impl Sessions {
             expires_ms,
             conn,
             connected_at: Zxid::ZERO,
-            moves: 0,
             left: None,
             owner,
             closing: false,
@@ -298,7 +295,6 @@ impl Sessions {
         let session = self.by_id.get_mut(&id).filter(|session| !session.closing)?;
         session.timeout_ms = timeout_ms;
         session.owner = Some(owner);
-        session.moves += 1;
         let old = std::mem::replace(&mut session.conn, conn);
         if let Some(old) = old {
             self.by_conn.remove(&old);
@@ -370,6 +366,12 @@ impl Sessions {
         changed.map(|(id, _)| *id).collect()
     }
 
+    /// The connected sessions whose last reconnect is after `zxid`.
+    pub(crate) fn connected_after(&self, zxid: Zxid) -> BTreeSet<SessionId> {
+        let is_later = |session: &Session| session.conn.is_some() && session.connected_at > zxid;
+        self.by_id.iter().filter(|(_, session)| is_later(session)).map(|(id, _)| *id).collect()
+    }
+
     /// Takes the session's connection from it. Where it is now is unknown.
     pub(crate) fn detach(&mut self, id: SessionId) -> Option<ConnId> {
         let session = self.by_id.get_mut(&id)?;
@@ -395,14 +397,9 @@ impl Sessions {
         }
     }
 
-    /// The end of the history when the session last reconnected.
+    /// The place of the session's last reconnect in the history.
     pub(crate) fn connected_at(&self, id: SessionId) -> Option<Zxid> {
         self.by_id.get(&id).map(|session| session.connected_at)
-    }
-
-    /// How often the session has reconnected, as far as this server knows.
-    pub(crate) fn moves(&self, id: SessionId) -> u64 {
-        self.by_id.get(&id).map_or(0, |session| session.moves)
     }
 
     /// The sessions with a known owner, by id; `None` is this server.

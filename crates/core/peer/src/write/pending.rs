@@ -14,6 +14,8 @@ pub(crate) enum Pending {
     Txn { record: TxnRecord, origin: Option<Origin> },
     /// A read that waits for the earlier items.
     Read { origin: Origin, ids: Arc<[Id]>, body: Box<[u8]> },
+    /// A sync on a leader, which also waits until a quorum has confirmed that it still leads.
+    Sync { origin: Origin, body: Box<[u8]> },
     /// An answer that needs no transaction but keeps its place.
     Refusal { origin: Origin, err: ErrorCode },
     /// The end of a session that only this server knows.
@@ -25,7 +27,18 @@ impl Pending {
     pub(crate) fn record(&self) -> Option<&TxnRecord> {
         match self {
             Pending::Txn { record, .. } => Some(record),
-            Pending::Read { .. } | Pending::Refusal { .. } | Pending::CloseLocal { .. } => None,
+            _ => None,
+        }
+    }
+
+    /// The client that gets the reply, if it is one of this server.
+    pub(crate) fn origin(&self) -> Option<&Origin> {
+        match self {
+            Pending::Txn { origin, .. } => origin.as_ref(),
+            Pending::Read { origin, .. }
+            | Pending::Sync { origin, .. }
+            | Pending::Refusal { origin, .. }
+            | Pending::CloseLocal { origin } => Some(origin),
         }
     }
 
@@ -44,7 +57,7 @@ impl Pending {
             },
             // The length stands for the number of paths.
             Pending::Read { body, .. } => body.len() / 64,
-            Pending::Refusal { .. } | Pending::CloseLocal { .. } => 1,
+            Pending::Sync { .. } | Pending::Refusal { .. } | Pending::CloseLocal { .. } => 1,
         };
         nodes.max(1)
     }

@@ -4,7 +4,7 @@
 
 use std::collections::VecDeque;
 
-use proto::{TxnRecord, Zxid};
+use proto::{SessionId, TxnRecord, Zxid};
 
 use crate::write::pending::Pending;
 
@@ -12,6 +12,8 @@ use crate::write::pending::Pending;
 #[derive(Debug, Default)]
 pub(crate) struct Pipeline {
     queue: VecDeque<Pending>,
+    /// How many of the syncs in the queue are confirmed. That happens in their order.
+    confirmed_syncs: usize,
 }
 
 impl Pipeline {
@@ -32,9 +34,21 @@ impl Pipeline {
         }
     }
 
-    /// Takes the first item, unless it is a transaction after `committed`.
+    /// A quorum has confirmed the next sync.
+    pub(crate) fn confirm_sync(&mut self) {
+        self.confirmed_syncs += 1;
+    }
+
+    /// Takes the first item, unless it is a transaction after `committed` or an unconfirmed sync.
     pub(crate) fn pop_ready(&mut self, committed: Zxid) -> Option<Pending> {
-        self.queue.pop_front_if(|first| first.is_ready(committed))
+        if !self.has_ready(committed) {
+            return None;
+        }
+        let first = self.queue.pop_front()?;
+        if let Pending::Sync { .. } = first {
+            self.confirmed_syncs -= 1;
+        }
+        Some(first)
     }
 
     /// Drops the transactions after `to`.
@@ -43,11 +57,12 @@ impl Pipeline {
     }
 
     pub(crate) fn clear(&mut self) {
-        self.queue.clear();
+        *self = Pipeline::default();
     }
 
     /// Keeps only the transactions, which the next leader may commit, and forgets their clients.
     pub(crate) fn role_ended(&mut self) {
+        self.confirmed_syncs = 0;
         self.queue.retain_mut(|pending| match pending {
             Pending::Txn { origin, .. } => {
                 *origin = None;
@@ -59,10 +74,14 @@ impl Pipeline {
 
     /// Whether [`Pipeline::pop_ready`] has an item.
     pub(crate) fn has_ready(&self, committed: Zxid) -> bool {
-        self.queue.front().is_some_and(|first| first.is_ready(committed))
+        match self.queue.front() {
+            Some(Pending::Sync { .. }) => self.confirmed_syncs > 0,
+            Some(first) => first.is_ready(committed),
+            None => false,
+        }
     }
 
-    /// The first ready items, until their [`Pending::cost`] adds up to `cost_max`.
+    /// The first items that wait for no commit, until their [`Pending::cost`] adds up to `cost_max`.
     pub(crate) fn ready(&self, committed: Zxid, cost_max: usize) -> impl Iterator<Item = &Pending> {
         let mut cost = 0;
         self.queue.iter().take_while(move |next| {
@@ -80,7 +99,12 @@ impl Pipeline {
 
     /// Whether a client of this server waits for any item.
     pub(crate) fn owes_reply(&self) -> bool {
-        self.queue.iter().any(|pending| !matches!(pending, Pending::Txn { origin: None, .. }))
+        self.queue.iter().any(|pending| pending.origin().is_some())
+    }
+
+    /// Whether any item answers a request that this session has sent to this server.
+    pub(crate) fn owes_reply_to(&self, session: SessionId) -> bool {
+        self.queue.iter().filter_map(Pending::origin).any(|origin| origin.session == session)
     }
 
     /// The waiting transactions, in order.

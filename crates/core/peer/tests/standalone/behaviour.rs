@@ -280,6 +280,16 @@ fn a_session_moves_to_its_new_connection() {
 }
 
 #[test]
+fn a_new_connection_is_accepted_at_once_and_follows_the_writes_of_the_old_one() {
+    let mut world = World::new();
+    let session = world.open(1);
+    world.send(1, &[create("/a", 0)]);
+    world.connect(2, session, proto::session::password(session));
+    let accepted = Sent::Session { conn: 2, session: session.0, timeout_ms: 10_000 };
+    assert_eq!(world.take()[1..], [Sent::FollowEarlier { conn: 2 }, accepted]);
+}
+
+#[test]
 fn a_wrong_password_gets_what_an_expired_session_gets() {
     let mut world = World::new();
     let session = world.open(1);

@@ -36,6 +36,7 @@ pub enum Sent {
     Session { conn: u64, session: i64, timeout_ms: i32 },
     Close { conn: u64, reason: CloseReason },
     Ask { conn: u64 },
+    FollowEarlier { conn: u64 },
 }
 
 impl Sent {
@@ -44,6 +45,7 @@ impl Sent {
         | Sent::Event { conn, .. }
         | Sent::Session { conn, .. }
         | Sent::Close { conn, .. }
+        | Sent::FollowEarlier { conn }
         | Sent::Ask { conn }) = self;
         *conn
     }
@@ -169,6 +171,9 @@ impl World {
                     self.sent.push(Sent::Close { conn: conn.0, reason });
                 }
                 IoItem::ReportActivity { conn } => self.sent.push(Sent::Ask { conn: conn.0 }),
+                IoItem::FollowEarlierRequests { conn } => {
+                    self.sent.push(Sent::FollowEarlier { conn: conn.0 })
+                }
                 IoItem::ReportActive | IoItem::ReadBarrier { .. } | IoItem::Pause(_) => {
                     unreachable!("a standalone server knows by itself")
                 }

@@ -1,4 +1,8 @@
 //! Broadcast: proposals, acks, commits, and syncs that a quorum confirms.
+//!
+//! Invariant: a sync is answered after the commits of all earlier proposals, and before that of any
+//! later one. A Java learner matches the answers to all its clients by that order alone. No proposal
+//! waits for a sync, and no commit does: a quorum for a later proposal confirms the sync too.
 
 use proto::{ServerId, Zxid, planted};
 
@@ -99,13 +103,17 @@ impl Leader {
         let observers = self.learners(|peer| is_alive(peer) && !peer.is_follower());
         while let Some(txn) = self.outstanding.pop_front_if(|txn| txn.zxid <= reached) {
             assert!(self.committed < txn.zxid, "proposals commit in zxid order");
+            while let Some(sync) = self.barriers.pop_front_if(|sync| sync.upto < txn.zxid) {
+                self.answer_sync(sync);
+            }
             self.committed = txn.zxid;
             if self.proposes_config_at(txn.zxid) {
                 self.commit_config(now_ms, txn);
                 // The new quorum decides from here on.
                 return self.try_commit(now_ms);
             }
-            let is_last = self.outstanding.front().is_none_or(|next| next.zxid > reached);
+            let is_last = self.outstanding.front().is_none_or(|next| next.zxid > reached)
+                || self.barriers.front().is_some_and(|sync| sync.upto == txn.zxid);
             for follower in followers.iter().chain(cumulative.iter().filter(|_| is_last)) {
                 self.send_packet(*follower, FromLeader::Commit { zxid: txn.zxid });
             }
@@ -128,7 +136,7 @@ impl Leader {
 
     /// A sync waits for what was proposed before it and for a quorum that answers a PING sent
     /// after it: a deposed leader cannot answer (ZOOKEEPER-1675).
-    pub(super) fn sync(&mut self, token: u64) {
+    pub(super) fn sync(&mut self, asker: Option<LearnerId>) {
         if self.phase != Phase::Broadcasting {
             return;
         }
@@ -140,7 +148,7 @@ impl Leader {
             }
         }
         let upto = self.outstanding.back().map_or(self.committed, |txn| txn.zxid);
-        self.barriers.push_back(Barrier { token, upto, pongs });
+        self.barriers.push_back(Barrier { asker, upto, pongs });
         self.try_finish_syncs();
     }
 
@@ -169,9 +177,16 @@ impl Leader {
             if barrier.upto > self.committed || !confirmed {
                 return;
             }
-            let token = barrier.token;
-            self.barriers.pop_front();
-            self.emit(Output::Synced { token });
+            let sync = self.barriers.pop_front().expect("the loop has found it");
+            self.answer_sync(sync);
+        }
+    }
+
+    fn answer_sync(&mut self, sync: Barrier) {
+        assert!(sync.upto <= self.committed, "a sync follows the commits before it");
+        match sync.asker {
+            Some(learner) => self.send_packet(learner, FromLeader::Sync),
+            None => self.emit(Output::Synced),
         }
     }
 

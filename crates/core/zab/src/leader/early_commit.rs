@@ -32,6 +32,12 @@ impl Leader {
                 && peer.counted_as().is_some_and(is_quorum_with_me)
         };
         for learner in self.learners(can_commit) {
+            // A follower must not commit anything behind a sync that it waits for.
+            let sync = self.barriers.iter().find(|sync| sync.asker == Some(learner));
+            let upto = sync.map_or(upto, |sync| sync.upto.min(upto));
+            if upto <= self.committed {
+                continue;
+            }
             let follower = self.peers[&learner].counted_as();
             self.announced.extend(follower.map(|follower| (follower, upto)));
             self.send_packet(learner, FromLeader::Logged { zxid: upto });

@@ -35,12 +35,9 @@ pub enum Input {
         /// Header, body and digest.
         record: Payload,
     },
-    /// Report when everything proposed so far is committed and a quorum has confirmed since that
-    /// it still follows.
-    Sync {
-        /// Comes back in [`Output::Synced`].
-        token: u64,
-    },
+    /// A sync of this learner, or with `None` of one of this server's clients. It is answered after
+    /// the commits of all that is proposed so far, and before any later one.
+    Sync(Option<LearnerId>),
     /// The answer to [`Output::Revalidate`].
     Revalidated {
         /// The learner that asked.
@@ -49,8 +46,10 @@ pub enum Input {
         session: SessionId,
         /// Whether the session is valid.
         valid: bool,
+        /// See [`crate::wire::FromLeader::Revalidate`].
+        record: Option<Zxid>,
     },
-    /// A forwarded sync of this learner is done.
+    /// For an observer master: the leader has answered a sync of this observer.
     SyncDone(LearnerId),
     /// Report when a quorum has confirmed that this server still leads.
     ReadBarrier,
@@ -138,11 +137,8 @@ pub enum Output {
     Proposed(Configuration),
     /// A configuration is committed.
     Activate(Configuration),
-    /// See [`Input::Sync`].
-    Synced {
-        /// The token of the sync.
-        token: u64,
-    },
+    /// The oldest [`Input::Sync`] of this server's own clients is done.
+    Synced,
     /// The answer to [`Input::ReadBarrier`]. All commits before the barrier precede it.
     ReadBarrierConfirmed,
     /// An observer asks its observer master for a read barrier.

@@ -115,7 +115,8 @@ pub(super) enum Phase {
 /// A pending sync.
 #[derive(Debug, Clone)]
 pub(super) struct Barrier {
-    pub(super) token: u64,
+    /// The learner that has forwarded it; `None` is this server.
+    pub(super) asker: Option<LearnerId>,
     /// What must be committed.
     pub(super) upto: Zxid,
     /// How many PINGs each learner must have answered.
@@ -219,11 +220,12 @@ impl Leader {
             Input::EntriesSent(learner) => self.catch_up(now_ms, learner),
             Input::Durable(durable) => self.durable(now_ms, durable, history),
             Input::Propose { zxid, record } => self.propose(now_ms, ProposedTxn { zxid, record }),
-            Input::Sync { token } => self.sync(token),
-            Input::Revalidated { learner, session, valid } => {
-                self.send_packet(learner, FromLeader::Revalidate { session, valid });
+            Input::Sync(asker) => self.sync(asker),
+            Input::Revalidated { learner, session, valid, record } => {
+                self.send_packet(learner, FromLeader::Revalidate { session, valid, record });
             }
-            Input::SyncDone(learner) => self.send_packet(learner, FromLeader::Sync),
+            // Only an observer master relays answers.
+            Input::SyncDone(_) => {}
             Input::ReadBarrier => self.begin_read_barrier(None),
             Input::ReadBarrierDone(learner) => self.send_packet(learner, FromLeader::ReadBarrier),
             Input::VoterLooking { voter, peer_epoch } => {

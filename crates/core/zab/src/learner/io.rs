@@ -113,6 +113,8 @@ pub enum Output {
         session: SessionId,
         /// Whether the session is valid and now owned by this server.
         valid: bool,
+        /// See [`crate::wire::FromLeader::Revalidate`].
+        record: Option<Zxid>,
     },
     /// The oldest forwarded sync is done.
     Synced,

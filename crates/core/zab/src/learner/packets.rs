@@ -86,8 +86,8 @@ impl Learner {
                     self.outputs.push_back(Output::Pinged { zxid });
                 }
             }
-            (_, FromLeader::Revalidate { session, valid }) if is_serving => {
-                self.outputs.push_back(Output::Revalidated { session, valid });
+            (_, FromLeader::Revalidate { session, valid, record }) if is_serving => {
+                self.outputs.push_back(Output::Revalidated { session, valid, record });
             }
             (_, FromLeader::Sync) if is_serving => self.outputs.push_back(Output::Synced),
             (_, FromLeader::ReadBarrier) if is_serving => {

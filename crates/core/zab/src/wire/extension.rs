@@ -34,7 +34,7 @@ pub struct Extension {
 /// What a learner has to know about the way to its leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Upstream {
-    /// Whether the leader logs each reconnect of a session before it accepts it.
+    /// Whether the leader logs each reconnect of a session.
     pub logs_session_moves: bool,
     /// How long an observer master may go on after it has lost the leader, ms; 0 from a leader.
     pub detection_ms: i64,
@@ -51,7 +51,9 @@ impl Extension {
         put_ensemble(self.ensemble, out);
         out.put_bool(self.supports_transfer);
         out.put_bool(true); // knows READBARRIER
-        out.put_bool(self.upstream.logs_session_moves);
+        // To 0.3.0 this says that a reconnect is committed before it is accepted, which no longer
+        // holds. It gets the rules for a Java leader, and later releases read the last byte.
+        out.put_bool(false);
         out.put_i64(self.upstream.detection_ms);
         out.put_bool(self.upstream.refuses_on_request);
         out.put_bool(self.upstream.has_access_control);
@@ -60,6 +62,7 @@ impl Extension {
         if let Some(fingerprint) = self.history {
             put_fingerprint(fingerprint, out);
         }
+        out.put_bool(self.upstream.logs_session_moves);
     }
 
     pub(super) fn decode(r: &mut Reader<'_>) -> Option<Self> {
@@ -68,9 +71,10 @@ impl Extension {
         let ensemble = ensemble(r)?;
         let supports_transfer = r.bool().ok()?;
         r.slice(1).ok()?;
-        let upstream = upstream(r)?;
+        let mut upstream = upstream(r)?;
         r.slice(2).ok()?;
         let history = fingerprint(r);
+        upstream.logs_session_moves |= r.bool().unwrap_or(false);
         Some(Extension { heartbeat_timeout_ms, ensemble, supports_transfer, upstream, history })
     }
 }
@@ -344,6 +348,13 @@ mod tests {
         }
         let mut bytes = Vec::new();
         extension.encode(&mut bytes);
+        assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
+        // 0.3.0 has no last byte, and says in another whether it logs moves.
+        bytes.pop();
+        let as_read_by_0_3_0 = Extension::decode(&mut Reader::new(&bytes)).unwrap();
+        assert!(!as_read_by_0_3_0.upstream.logs_session_moves);
+        let flag = bytes.len() - 13;
+        bytes[flag] = 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), Some(extension));
         bytes[0] ^= 1;
         assert_eq!(Extension::decode(&mut Reader::new(&bytes)), None);

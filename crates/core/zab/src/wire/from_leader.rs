@@ -118,6 +118,9 @@ pub enum FromLeader {
         session: SessionId,
         /// Whether it is valid and now owned by this learner.
         valid: bool,
+        /// The proposal with which the leader logs this reconnect. It is the packet's zxid, which
+        /// Java sends as -1 and does not read.
+        record: Option<Zxid>,
     },
     /// The oldest forwarded sync of this learner is done.
     Sync,
@@ -170,12 +173,12 @@ impl FromLeader {
             FromLeader::Heartbeat => (Kind::Ping, none, None),
             FromLeader::Unheard => (Kind::Ping, none, Some(Payload::from_static(UNHEARD))),
             FromLeader::Uncommitted => (Kind::Ping, none, Some(Payload::from_static(UNCOMMITTED))),
-            FromLeader::Revalidate { session, valid } => {
+            FromLeader::Revalidate { session, valid, record } => {
                 let data = bytes(|out| {
                     out.put_i64(session.0);
                     out.put_bool(*valid);
                 });
-                (Kind::Revalidate, none, Some(data))
+                (Kind::Revalidate, record.unwrap_or(none), Some(data))
             }
             FromLeader::Transfer(step) => {
                 (Kind::Transfer, none, Some(bytes(|out| step.encode(out))))
@@ -244,7 +247,8 @@ impl FromLeader {
             PacketKind::Revalidate => {
                 let data = needed(kind, data)?;
                 let mut r = Reader::new(&data);
-                FromLeader::Revalidate { session: SessionId(r.i64()?), valid: r.bool()? }
+                let record = (zxid > Zxid::ZERO).then_some(zxid);
+                FromLeader::Revalidate { session: SessionId(r.i64()?), valid: r.bool()?, record }
             }
             PacketKind::Transfer => FromLeader::Transfer(Transfer::decode(&needed(kind, data)?)?),
             PacketKind::Sync => FromLeader::Sync,

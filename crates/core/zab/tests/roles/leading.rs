@@ -391,11 +391,29 @@ fn zk2678_a_snapshot_transfer_does_not_time_out() {
 fn a_sync_waits_for_a_quorum_that_still_follows() {
     let mut script = Script::broadcasting();
     let ping = FromLeader::Ping { zxid: Zxid::new(2, 0) };
-    assert_eq!(script.feed(Input::Sync { token: 7 }), [to(A, ping)]);
+    assert_eq!(script.feed(Input::Sync(None)), [to(A, ping)]);
     let touched = Payload::default();
     let pong = FromLearner::Ping { zxid: Zxid::new(2, 0), touched: touched.clone() };
     let got = script.hear(A, pong);
-    assert_eq!(got, [Output::Touched(A, touched), Output::Synced { token: 7 }]);
+    assert_eq!(got, [Output::Touched(A, touched), Output::Synced]);
+}
+
+#[test]
+fn a_sync_is_answered_between_the_commits_around_it_and_delays_neither() {
+    let mut script = Script::broadcasting();
+    script.propose(1);
+    script.feed(Input::Sync(Some(A)));
+    script.propose(2);
+    let (first, second) = (Zxid::new(2, 1), Zxid::new(2, 2));
+    script.feed(Input::Durable(Durable::Log { upto: second }));
+    // No PING is answered.
+    let expected = [
+        to(A, FromLeader::Commit { zxid: first }),
+        to(A, FromLeader::Sync),
+        to(A, FromLeader::Commit { zxid: second }),
+        Output::Commit { upto: second },
+    ];
+    assert_eq!(script.hear(A, FromLearner::Ack { zxid: second }), expected);
 }
 
 /// ZOOKEEPER-1277: the counter ends before it could run over.

@@ -146,8 +146,9 @@ fn answers_go_to_the_observer_that_asked() {
     let (session, timeout_ms) = (SessionId(7), 4000);
     let got = script.hear(B, FromLearner::Revalidate { session, timeout_ms });
     assert_eq!(got, [Output::Revalidate { learner: B, session, timeout_ms }]);
-    let got = script.feed(Input::Revalidated { learner: B, session, valid: true });
-    assert_eq!(got, [to(B, FromLeader::Revalidate { session, valid: true })]);
+    let record = Some(Zxid::new(2, 9));
+    let got = script.feed(Input::Revalidated { learner: B, session, valid: true, record });
+    assert_eq!(got, [to(B, FromLeader::Revalidate { session, valid: true, record })]);
     assert_eq!(script.feed(Input::SyncDone(A)), [to(A, FromLeader::Sync)]);
     let touched = Payload::default();
     let pong = FromLearner::Ping { zxid: LAST, touched: touched.clone() };

@@ -74,7 +74,10 @@ fn what_a_leader_says() {
         FromLeader::InformAndActivate { txn: txn(), designated_leader: three },
     );
     check_leader("ping", FromLeader::Ping { zxid });
-    check_leader("revalidated", FromLeader::Revalidate { session: SessionId(0x77), valid: true });
+    check_leader(
+        "revalidated",
+        FromLeader::Revalidate { session: SessionId(0x77), valid: true, record: None },
+    );
     check_leader("sync", FromLeader::Sync);
 }
 

@@ -197,7 +197,7 @@ fn not_kept(reason: NotKept) -> (Counter, &'static str) {
             (Counter::ConnectionsNotKeptReconfigured, "the server list changed")
         }
         NotKept::SessionMoved => {
-            (Counter::ConnectionsNotKeptSessionMoved, "the session had reconnected elsewhere")
+            (Counter::ConnectionsNotKeptSessionMoved, "the session may be connected elsewhere")
         }
     }
 }

@@ -295,6 +295,7 @@ impl World {
                     self.greeted(*conn, *session, frame);
                 }
                 IoItem::Events { .. }
+                | IoItem::FollowEarlierRequests { .. }
                 | IoItem::ReportActivity { .. }
                 | IoItem::Pause(_)
                 | IoItem::ReportActive

@@ -177,6 +177,11 @@ impl World {
                 }
                 return rest;
             }
+            IoItem::FollowEarlierRequests { conn } => {
+                if let Some(server_conn) = self.server_conn(id, conn) {
+                    server_conn.fence.follow_earlier_requests();
+                }
+            }
             IoItem::Session { conn, len, session, .. } => {
                 let (frame, rest) = bytes.split_at(len);
                 if let Some(server_conn) = self.server_conn(id, conn) {

@@ -44,6 +44,11 @@ impl IoThread<'_> {
                     let reply = Reply { op, xid, zxid, received_us, round, close, effects };
                     answered += i64::from(self.reply(conn, frame(len), splices, &reply));
                 }
+                IoItem::FollowEarlierRequests { conn } => {
+                    if let Some(conn) = self.conns.get_mut(&conn) {
+                        conn.fence.follow_earlier_requests();
+                    }
+                }
                 IoItem::Session { conn, len, session, timeout_ms, received_us } => {
                     self.session(conn, frame(len), session, timeout_ms, received_us, round);
                 }
