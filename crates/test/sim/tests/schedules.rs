@@ -118,6 +118,7 @@ schedules! {
     early_commit_java
     early_commit_lost_ack
     early_commit_observer
+    early_commit_promoted
     early_commit_reads
     early_commit_reconfig
     early_commit_silent

@@ -75,18 +75,18 @@ impl Leader {
         let until = match peer.counted_as() {
             // An observer may be a follower that has lost its log, or have learned from any follower.
             None => announced.max(last.min(last_announced)),
-            // Its last ACKs may have been lost with the connection, so its log stands for them.
-            Some(server) if self.acked.contains_key(&server) && !peer.needs_snapshot => {
-                last.min(announced)
-            }
-            // It has not served since its last synchronization, or its log is another history.
-            Some(_) => Zxid::ZERO,
+            // Its log is another history.
+            Some(_) if peer.needs_snapshot => Zxid::ZERO,
+            // It may have been an observer until now.
+            Some(_) => last.min(last_announced),
         };
         if until <= self.committed {
             return self.synchronize(now_ms, learner, last, history);
         }
         peer.stage = Stage::Ahead { last, until };
-        if let Some(server) = peer.counted_as() {
+        // The last ACKs of a follower that has served may have been lost with the connection, so its
+        // log stands for them.
+        if let Some(server) = peer.counted_as().filter(|server| self.acked.contains_key(server)) {
             self.record_ack(server, until);
             self.try_commit(now_ms);
         }
