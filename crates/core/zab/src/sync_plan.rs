@@ -6,9 +6,6 @@ use crate::history::History;
 use crate::leader::Item;
 use crate::wire::{Extension, FromLeader};
 
-/// How much more of the log is sent so that a learner keeps a tree of its own.
-pub(crate) const EXTRA_REPLAY_MAX_BYTES: u64 = 64 << 20;
-
 /// When a learner gets a snapshot although its history could be continued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SnapshotUse {

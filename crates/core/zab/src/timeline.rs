@@ -5,7 +5,6 @@ use std::collections::VecDeque;
 use proto::Zxid;
 
 use crate::history::{Fingerprint, History, RecordHash, extends};
-use crate::sync_plan::EXTRA_REPLAY_MAX_BYTES;
 
 /// How many of the latest records can be compared. It is above the default of `snapCount`.
 const HASHES_MAX: usize = 1 << 17;
@@ -113,37 +112,6 @@ impl Timeline {
             }
         }
         self.runs.push_back(Run { first: zxid, last: zxid, bytes });
-    }
-
-    /// The oldest entry.
-    pub fn first(&self) -> Option<Zxid> {
-        self.runs.front().map(|run| run.first)
-    }
-
-    /// How many more bytes of older entries a leader would send in place of a snapshot. `None` if
-    /// [`Timeline::prepend`] would take none.
-    pub fn room_for_older_bytes(&self) -> Option<u64> {
-        self.first().and_then(predecessor).filter(|zxid| zxid.epoch() > 0)?;
-        EXTRA_REPLAY_MAX_BYTES.checked_sub(self.bytes_between(Zxid(i64::MIN), self.snapshot))
-    }
-
-    /// Adds a log entry before the oldest one, if it certainly precedes that one directly. Logs do not
-    /// show where an epoch ends, and every standalone server uses the zxids of epoch 0.
-    pub fn prepend(&mut self, zxid: Zxid, bytes: u64, hash: RecordHash) -> bool {
-        let count = self.count_after(Zxid(i64::MIN));
-        let Some(run) = self.runs.front_mut() else { return false };
-        if predecessor(run.first) != Some(zxid) || zxid.epoch() == 0 {
-            return false;
-        }
-        run.first = zxid;
-        run.bytes += bytes;
-        self.base = predecessor(zxid);
-        // Hashes may be left from before a gap.
-        self.hashes.truncate(count);
-        if self.hashes.len() == count && count < HASHES_MAX {
-            self.hashes.push_back(hash);
-        }
-        true
     }
 
     /// A newer snapshot is on the disk.
