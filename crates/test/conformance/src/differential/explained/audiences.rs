@@ -171,13 +171,14 @@ const SERVERS: &[Entry] = &[
 
 const ENSEMBLES: &[Entry] = &[
     (
-        "A silent Oxkeeper peer counts as failed after 1.4 seconds",
-        "Java waits for `syncLimit`. `oxkeeper.heartbeatTimeoutMs=0` restores that.",
+        "A silent Oxkeeper leader is replaced after 1.4 seconds",
+        "A server that is [out of contact](ensembles.md#heartbeats) closes each client after a third of its \
+         session timeout. Java waits for `syncLimit` in both cases. `oxkeeper.heartbeatTimeoutMs=0` restores that.",
     ),
     (
         "A sick server gives way",
-        "A leader that [makes no progress](ensembles.md#sick-servers) is replaced within seconds, and a \
-         starved follower refuses clients. Java judges only by `initLimit` and `syncLimit`, as \
+        "A leader that [makes no progress](ensembles.md#sick-servers) is replaced within seconds. \
+         Java judges only by `initLimit` and `syncLimit`, as \
          `oxkeeper.stallDetection=false` does.",
     ),
     (
@@ -218,9 +219,12 @@ const ENSEMBLES: &[Entry] = &[
          excluded for this.",
     ),
     (
-        "An unreachable candidate is passed over",
-        "In a partial partition, Oxkeeper elects a server that a quorum can reach. Java can elect \
-         the same unreachable one repeatedly.",
+        "A server stays out of another ensemble",
+        "It [keeps its files](repair.md). Java replaces them, or lets them replace the others' data.",
+    ),
+    (
+        "A server that reaches no quorum does not stand for election",
+        "In a partial partition, Java can elect such a server repeatedly.",
     ),
     (
         "A new leader without followers gives up after two seconds",
