@@ -122,7 +122,7 @@ mark_failure() {
     # The file's own status only repeats that of its last command.
     *'"$ZOO_ENV_FILE"'*) ;;
     1:false) add_mark "$ZOO_ENV_FAILED" ;;
-    1:* | *'2>'*/dev/null*) add_mark "$ZOO_ENV_SUSPECT" ;;
+    [12]:* | */dev/null*) add_mark "$ZOO_ENV_SUSPECT" ;;
     *) add_mark "$ZOO_ENV_FAILED" ;;
   esac
 }
@@ -184,6 +184,10 @@ for ZOO_ENV_FILE in zookeeper-env.sh java.env; do
   if ! "$ZOO_ENV_IS_START"; then
     if is_plain_text "$ZOO_ENV_FILE"; then . "$ZOO_ENV_FILE"; else . <(plain_text "$ZOO_ENV_FILE"); fi
     continue
+  fi
+  if ! is_plain_text "$ZOO_ENV_FILE" && [[ "$(plain_text "$ZOO_ENV_FILE")" == *BASH_SOURCE* ]]; then
+    refuse_env_file "it has Windows line ends or a byte order mark, so BASH_SOURCE would not name it." \
+      "Save it as UTF-8 with Unix line ends."
   fi
   # The shell goes on after most errors, and only its output shows them.
   ZOO_ENV_OUTPUT="$(mktemp /dev/shm/zkEnv.XXXXXX 2> /dev/null || mktemp)" ||
