@@ -68,7 +68,7 @@ impl Args {
         let mut agreed = None;
         for attempt in 1.. {
             let tree = TreeCache::start(&client, &self.path).await?.snapshot();
-            let acls = self.acls_of_new_nodes(&client, &files, &tree).await?;
+            let acls = self.acls_of_new_nodes(&client, &files, &tree, output).await?;
             let ops = self.plan(&files, &tree, &acls)?;
             let transactions = limits.split(&ops, &files, &acls);
             if transactions.len() > 1 {
@@ -147,6 +147,7 @@ impl Args {
         client: &Client,
         files: &'a Files,
         tree: &Tree,
+        output: Output,
     ) -> Result<Acls<'a>, Failure> {
         let new = || files.keys().filter(|path| !self.private && !tree.contains_key(*path));
         let parents: BTreeSet<_> = new().filter_map(|path| parent(path)).collect();
@@ -162,6 +163,20 @@ impl Args {
         }
         if let Some(root) = new().find(|path| **path == self.path) {
             protected.extend(inherited_from_above(client, root).await?.map(|acl| (&**root, acl)));
+        }
+        let names_pusher = |entry: &&Acl| entry.id.scheme() == "auth";
+        if protected.values().any(|acl| acl.entries().iter().any(|entry| names_pusher(&entry))) {
+            output.note(
+                "the new znodes do not inherit the digest entries of their parent's ACL, which only \
+                 its administrators can read. Push as one of those to keep them",
+            );
+            // The server refuses such an entry from a session without a login.
+            if client.who_am_i().await.is_ok_and(|ids| ids.iter().all(|id| id.scheme() == "ip")) {
+                for acl in protected.values_mut() {
+                    let others = acl.entries().iter().filter(|entry| !names_pusher(entry));
+                    *acl = Vec::from_iter(others.cloned()).into();
+                }
+            }
         }
         // Sorted by path, a parent precedes its children.
         for path in new() {
