@@ -196,6 +196,11 @@ impl SendQueue {
         self.owned_bytes + self.tail.len()
     }
 
+    /// The memory of the queue's own entries. A paused watcher of many small batches holds little else.
+    pub fn entry_bytes(&self) -> usize {
+        self.parts.capacity() * size_of::<Part>()
+    }
+
     /// The bytes of replies that it shares with the tree.
     pub fn shared_bytes(&self) -> usize {
         self.shared_bytes

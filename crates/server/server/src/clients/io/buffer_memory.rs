@@ -47,7 +47,7 @@ impl BufferMemory {
         let fixed = CONNECTION_BYTES + conn.tls.as_ref().map_or(0, |_| TLS_BYTES);
         let now = ConnectionMemory {
             connections: fixed + conn.inbound.capacity() + conn.memory.backlog_bytes,
-            unsent: conn.out.owned_bytes(),
+            unsent: conn.out.memory_bytes(),
         };
         self.release(conn);
         self.held.connections += now.connections;

@@ -174,13 +174,13 @@ impl IoThread<'_> {
             if events.has_withheld() {
                 self.handler.event_withheld(conn);
             }
-            self.memory.update(conn);
         } else {
             if !conn.readiness.is_blocked() {
                 conn.pacing.keep_up_with(bytes, &conn.out);
             }
             conn.out.push_events(events, conn.identities.ids().clone());
         }
+        self.memory.update(conn);
         if conn.has_event_backlog() && self.shared.memory.is_output_above_share() {
             warn!(
                 "Closing session {}: {} does not read its watch events, {} bytes are queued, and \

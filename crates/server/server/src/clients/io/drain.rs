@@ -1,4 +1,4 @@
-//! Closes connections in order, for a stop, `shed_connections`, a starved follower and a removed observer.
+//! Closes connections in order, for a stop, `shed_connections` and a removed observer.
 //!
 //! A draining connection takes no further request, and is closed once those that it has taken are
 //! answered. So a write without an answer was not applied, unless the drain ran out of time.

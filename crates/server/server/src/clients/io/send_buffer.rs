@@ -127,6 +127,11 @@ impl SendBuffer {
         self.ready.len() + self.of_queue(SendQueue::owned_bytes)
     }
 
+    /// The memory that the connection holds alone for its output.
+    pub(super) fn memory_bytes(&self) -> usize {
+        self.owned_bytes() + self.of_queue(SendQueue::entry_bytes)
+    }
+
     /// The unsent bytes that the tree or other connections may hold too.
     pub(super) fn shared_bytes(&self) -> usize {
         self.of_queue(|queue| queue.shared_bytes() + queue.event_bytes())
