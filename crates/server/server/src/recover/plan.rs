@@ -7,6 +7,8 @@ use membership::quorum::{self, Verifier};
 use membership::{Configuration, Member, Membership, Quorum, Role};
 use proto::{ServerId, Zxid};
 use thiserror::Error;
+use zab::election::HistoryEnd;
+use zab::integrity::Integrity;
 use zab::wire::Status;
 use zab::{Epoch, Recovery};
 
@@ -102,7 +104,7 @@ pub(super) fn choose(
     let mut id = own.ensemble;
     for other in survivors {
         let theirs = known_status(other)?;
-        let is_newer = (theirs.history_end > own.history_end || own.history_end.zxid == Zxid::ZERO)
+        let is_newer = (rank(theirs) > rank(own) || own.history_end.zxid == Zxid::ZERO)
             && ![Zxid::ZERO, own.history_end.zxid].contains(&theirs.history_end.zxid);
         if is_newer && !this.disputes(other) {
             return Err(Refusal::Behind(other.id));
@@ -128,6 +130,14 @@ pub(super) fn choose(
         list.version = recovery.list_version();
     }
     Ok(Some(Plan { source: Source::ThisServer, recovery, list }))
+}
+
+/// A history that may have lost its end has not kept all of its epoch, so its last record counts.
+fn rank(status: &Status) -> HistoryEnd {
+    match status.integrity {
+        Integrity::Intact => status.history_end,
+        _ => HistoryEnd::of_record(status.history_end.zxid),
+    }
 }
 
 fn known_status(survivor: &Survivor) -> Result<&Status, Refusal> {
