@@ -177,7 +177,7 @@ pub struct Recovered {
 impl Recovered {
     /// Whether the data was restored, and has had no leader since.
     pub fn is_restored(&self) -> bool {
-        self.integrity.is_restored(self.ensemble)
+        self.integrity.is_restored(self.ensemble) && self.position.last.counter() == 0
     }
 
     /// Applies a completed disk command. Disk and protocol share this code, so that they cannot

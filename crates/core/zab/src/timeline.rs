@@ -9,9 +9,9 @@ use crate::history::{Fingerprint, History, RecordHash, extends};
 /// How many of the latest records can be compared. It is above the default of `snapCount`.
 const HASHES_MAX: usize = 1 << 17;
 
-/// This much of the log is replayed however small the tree is. It takes a moment, whereas a snapshot
-/// costs the learner its clients and its history.
-const REPLAY_MIN_BYTES: u64 = 64 << 20;
+/// This much of the log is replayed however small the tree is. It takes a moment even on a slow link,
+/// whereas a snapshot costs the learner its clients and its history.
+const REPLAY_MIN_BYTES: u64 = 4 << 20;
 
 /// How much of an old log is replayed for others rather than a snapshot sent to them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub struct ReplayLimits {
     /// This many entries are always replayed, as Java keeps them in memory (`commitLogCount`).
     pub always: u64,
     /// Further entries are replayed as long as they take less than this many thousandths of the
-    /// snapshot's size (`zookeeper.snapshotSizeFactor`), or 64 MiB; `None` for no more.
+    /// snapshot's size (`zookeeper.snapshotSizeFactor`), or 4 MiB; `None` for no more.
     pub permille: Option<u64>,
 }
 
@@ -433,13 +433,13 @@ mod tests {
     #[test]
     fn a_learner_that_is_a_little_behind_gets_the_log_however_small_the_tree_is() {
         let mut timeline = Timeline::new(Zxid::ZERO, 500, ReplayLimits::default());
-        (1..=60_000).for_each(|c| timeline.append(at(1, c), 1024, RecordHash(c)));
+        (1..=60_000).for_each(|c| timeline.append(at(1, c), 64, RecordHash(c)));
         timeline.snapshot_written(at(1, 60_000), 500);
         assert!(timeline.is_worth_replaying(at(1, 1), at(1, 60_000)));
         assert!(!timeline.is_worth_replaying(Zxid::ZERO, at(1, 60_000)), "it is empty");
-        (60_001..=70_000).for_each(|c| timeline.append(at(1, c), 1024, RecordHash(c)));
+        (60_001..=70_000).for_each(|c| timeline.append(at(1, c), 64, RecordHash(c)));
         timeline.snapshot_written(at(1, 70_000), 500);
-        assert!(!timeline.is_worth_replaying(at(1, 1), at(1, 70_000)), "68 MiB");
+        assert!(!timeline.is_worth_replaying(at(1, 1), at(1, 70_000)), "4.3 MiB");
     }
 
     #[test]

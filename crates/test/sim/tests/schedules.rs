@@ -172,6 +172,7 @@ schedules! {
     keep_java_leader
     keep_killed
     keep_minority
+    keep_minority_with_leader
     keep_move_lost
     keep_move_uncommitted
     keep_moved

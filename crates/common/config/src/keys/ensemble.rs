@@ -207,7 +207,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         Double,
         MEMBER,
         "Learners sync from the log on disk up to this share of a snapshot's size, and at least \
-         64 MiB; negative disables it"
+         4 MiB; negative disables it"
     ),
     prop!(
         "messageTracker.BufferSize",

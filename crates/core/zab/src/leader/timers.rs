@@ -63,7 +63,8 @@ impl Leader {
         let acked = peer.counted_as().and_then(|server| self.acked.get(&server));
         if !self.limits.detects_stalls() {
             FromLeader::Heartbeat
-        } else if peer.is_silent() {
+        } else if peer.is_silent() || self.out_of_contact_since_ms.is_some() {
+            // A learner that is cut off together with its leader has no other way to know it.
             FromLeader::Unheard
         } else if self.outstanding.front().is_some_and(|oldest| Some(&oldest.zxid) <= acked) {
             FromLeader::Uncommitted

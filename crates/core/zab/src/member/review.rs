@@ -3,7 +3,7 @@
 use super::comparison::Comparison;
 use super::digests::Verification;
 use super::machine::{Member, Role};
-use super::rules::{self, Stance};
+use super::rules::{self, Search, Stance};
 use super::voters::Report;
 use super::{Notice, Output};
 use crate::disk::DiskCommand;
@@ -57,7 +57,8 @@ impl Member {
         let voters = self.reports.voters(&quorums, self.me, &own);
         let has_oracle = self.election.oracle().is_configured();
         let has_waited = now_ms - self.role_began_ms >= self.stand_back_ms();
-        let stance = rules::stance(&voters, has_oracle, has_waited);
+        let stance =
+            rules::stance(&voters, Search { began_ms: self.role_began_ms, has_waited, has_oracle });
         // Java does not answer a request for its status, so it counts while it is connected.
         let is_dispensable = quorums.is_quorum(|voter| {
             let is_java = self.reports.has_no_status(voter) && !self.election.is_down(voter);

@@ -27,26 +27,34 @@ pub(super) enum Stance {
     Abstain,
 }
 
-/// `has_waited` says that the others have had time to answer, and to elect a leader without this
-/// server.
-pub(super) fn stance(voters: &Voters<'_>, has_oracle: bool, has_waited: bool) -> Stance {
+/// A server's search for a leader.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Search {
+    pub(super) began_ms: i64,
+    /// Whether the others have had time to answer, and to elect a leader without this server.
+    pub(super) has_waited: bool,
+    pub(super) has_oracle: bool,
+}
+
+pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
+    let Search { began_ms, has_waited, has_oracle } = search;
     let own = voters.own;
+    let has_answered = |report: &Report| report.at_ms >= began_ms;
+    let reaches_quorum = voters.is_quorum(has_answered);
+    let reaches_any = voters.others().any(|(_, other)| has_answered(other));
     match own.integrity() {
-        // Java would take the restored history for the newest, so a quorum has to answer first.
+        // Java would take the restored history for the newest, so a quorum has to be with it first.
         Integrity::New if own.is_restored() => {
             let is_opposed = voters.others().any(|(_, other)| predates_restore(other, own));
-            if is_opposed || !voters.is_quorum(|_| true) {
+            let is_with_it = |report: &Report| has_answered(report) && !is_foreign(report, own);
+            if is_opposed || !voters.is_quorum(is_with_it) {
                 Stance::StandBack
             } else {
                 Stance::Stand
             }
         }
         // The few that it reaches would pass its vote on, and elect a server that cannot lead.
-        Integrity::Intact
-            if has_waited && voters.others().next().is_some() && !voters.is_quorum(|_| true) =>
-        {
-            Stance::StandBack
-        }
+        Integrity::Intact if has_waited && reaches_any && !reaches_quorum => Stance::StandBack,
         Integrity::Intact if own.health().has_given_way => match other_candidate(voters) {
             Some((candidate, end)) => Stance::Second(candidate, end),
             None if has_waited => Stance::Stand,
@@ -70,7 +78,8 @@ pub(super) fn stance(voters: &Voters<'_>, has_oracle: bool, has_waited: bool) ->
 /// Whether this server, which looks for a leader, is empty where another has history.
 ///
 /// It may be a member whose disk was replaced. Its vote could then elect a leader without the writes
-/// that it once acknowledged.
+/// that it once acknowledged. A member that has never had a node leaves its ensemble for one with
+/// data, if that has a leader or if its own has no data anywhere.
 pub(super) fn distrust(voters: &Voters<'_>) -> Option<Cause> {
     let own = voters.own;
     let is_empty = own.integrity() == Integrity::New && own.history_end() == HistoryEnd::default();
@@ -79,10 +88,15 @@ pub(super) fn distrust(voters: &Voters<'_>) -> Option<Cause> {
         Integrity::Unsure | Integrity::Damaged { .. } | Integrity::Replaced { .. } => true,
         Integrity::Uninitialized => false,
     };
+    let has_own_data = |(_, other): (_, &Report)| {
+        other.has_data() && other.ensemble().is_some() && !is_foreign(own, other)
+    };
+    let is_own_unused = voters.absent().is_empty() && !voters.others().any(has_own_data);
     voters.others().find_map(|(server, other)| {
+        let may_leave = is_own_unused || other.state != ServerState::Looking;
         if is_empty && has_history(other) {
             Some(Cause::MetHistory(server))
-        } else if !own.has_data() && is_foreign(own, other) {
+        } else if !own.has_data() && is_foreign(own, other) && may_leave {
             Some(Cause::NeverUsed(server))
         } else {
             None
@@ -90,8 +104,8 @@ pub(super) fn distrust(voters: &Voters<'_>) -> Option<Cause> {
     })
 }
 
-/// Whether `other` is of another ensemble than the data of `own`. A directory that has never had a
-/// node belongs to no ensemble, so nothing is foreign to it.
+/// Whether `other` is of another ensemble than `own`. Directories that have never had a node are not
+/// foreign to each other.
 pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
     // An ensemble that has begun without a node has not grown from a standalone server's data.
     let has_begun_without_it = own.integrity() == Integrity::New
@@ -99,7 +113,9 @@ pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
         && other.history_end().peer_epoch > 0
         && other.status.as_ref().is_some_and(|status| status.is_unused);
     let has_other_id = EnsembleId::conflict(own.ensemble(), other.ensemble());
-    (own.has_data() && (has_other_id || has_begun_without_it)) || predates_restore(other, own)
+    (has_other_id && (own.has_data() || other.has_data()))
+        || (has_begun_without_it && own.has_data())
+        || predates_restore(other, own)
 }
 
 /// Whether a quorum waits for `leader` in vain, so that it can elect a successor. Reports count for

@@ -51,6 +51,10 @@ fn end(counter: u32) -> HistoryEnd {
     HistoryEnd::of_record(Zxid::new(4, counter))
 }
 
+fn search(has_waited: bool) -> Search {
+    Search { has_waited, ..Search::default() }
+}
+
 fn report(server: ServerId, kind: Kind) -> Option<Report> {
     let id = |value| Some(EnsembleId { value, is_confirmed: true });
     let status = |integrity, history_end, ensemble| {
@@ -108,7 +112,7 @@ fn for_each_table(mut check: impl FnMut([Kind; 3], &Voters<'_>)) {
 fn a_sure_server_with_data_stands_and_gives_up_nothing() {
     for_each_table(|kinds, voters| {
         if let Kind::Sure(_) | Kind::OtherEnsemble | Kind::Standalone = kinds[0] {
-            let decided = (stance(voters, false, false), distrust(voters));
+            let decided = (stance(voters, search(false)), distrust(voters));
             assert_eq!(decided, (Stance::Stand, None), "{kinds:?}");
         }
     });
@@ -119,7 +123,7 @@ fn an_unsure_server_votes_only_with_all_present_and_only_for_the_best_history() 
     let mut votes = 0;
     for_each_table(|kinds, voters| {
         let (Kind::Unsure(_) | Kind::Damaged(_)) = kinds[0] else { return };
-        match stance(voters, false, true) {
+        match stance(voters, search(true)) {
             Stance::Abstain => {}
             Stance::Second(_, end) => {
                 let histories = voters.iter().filter_map(|(server, it)| it.history(server));
@@ -152,7 +156,7 @@ fn with_all_present_the_best_readable_history_of_the_ensemble_gets_a_quorum() {
             && (is_needed || is_best)
         {
             let seconds_it =
-                matches!(stance(voters, false, true), Stance::Second(_, it) if it == end(best));
+                matches!(stance(voters, search(true)), Stance::Second(_, it) if it == end(best));
             assert!(seconds_it, "{kinds:?}");
         }
     });
@@ -161,7 +165,7 @@ fn with_all_present_the_best_readable_history_of_the_ensemble_gets_a_quorum() {
 #[test]
 fn a_commit_that_only_damaged_files_may_have_waits_for_an_operator() {
     with_voters([Kind::Unsure(1), Kind::Damaged(3), Kind::Sure(2)], |voters| {
-        assert_eq!(stance(voters, false, true), Stance::Abstain);
+        assert_eq!(stance(voters, search(true)), Stance::Abstain);
         assert!(matches!(wait_reason(voters, false), Some(Notice::Waiting { .. })));
     });
 }
@@ -170,7 +174,7 @@ fn a_commit_that_only_damaged_files_may_have_waits_for_an_operator() {
 fn a_server_that_has_given_way_votes_for_no_shorter_history_and_stands_in_the_end() {
     for_each_table(|kinds, voters| {
         let Kind::GivenWay(at) = kinds[0] else { return };
-        match [false, true].map(|has_waited| stance(voters, false, has_waited)) {
+        match [false, true].map(|has_waited| stance(voters, search(has_waited))) {
             [Stance::StandBack, Stance::Stand] => {
                 assert!(at > 2 || !kinds.contains(&Kind::Sure(2)), "{kinds:?}");
             }
@@ -187,13 +191,14 @@ fn a_server_that_has_given_way_votes_for_no_shorter_history_and_stands_in_the_en
 fn restored_data_never_stands_against_a_java_voter_with_data() {
     for_each_table(|kinds, voters| {
         if kinds[0] == Kind::Restored && kinds.contains(&Kind::Java(2)) {
-            assert_eq!(stance(voters, false, true), Stance::StandBack, "{kinds:?}");
+            assert_eq!(stance(voters, search(true)), Stance::StandBack, "{kinds:?}");
             assert!(matches!(wait_reason(voters, false), Some(Notice::StaysOut { .. })));
         }
     });
     let beside =
-        |other| with_voters([Kind::Restored, other, Kind::Absent], |it| stance(it, false, true));
+        |other| with_voters([Kind::Restored, other, Kind::Absent], |it| stance(it, search(true)));
     assert_eq!([Kind::Absent, Kind::EmptyJava].map(beside), [Stance::StandBack, Stance::Stand]);
+    assert_eq!(beside(Kind::Sure(1)), Stance::StandBack, "the absent voter may be Java");
 }
 
 #[test]
@@ -203,6 +208,7 @@ fn only_a_server_without_nodes_gives_up_its_vote_and_only_beside_history() {
         let others = &kinds[1..];
         let expected = match kinds[0] {
             Empty => others.iter().any(|it| ![Absent, Empty, EmptyJava, Standalone].contains(it)),
+            NeverUsed if others.contains(&Absent) => false,
             NeverUsed => others.iter().any(|it| {
                 matches!(it, Kind::Sure(_) | Kind::Unsure(_) | Kind::GivenWay(_))
                     || [Standalone, Restored, OtherEnsemble].contains(it)
@@ -211,6 +217,20 @@ fn only_a_server_without_nodes_gives_up_its_vote_and_only_beside_history() {
         };
         assert_eq!(distrust(voters).is_some(), expected, "{kinds:?}");
     });
+}
+
+#[test]
+fn a_member_without_nodes_leaves_its_ensemble_for_a_leader_but_not_for_a_wrong_volume() {
+    let leaves = |state, third: Option<Report>| {
+        let mut own = report(ServerId(1), Kind::NeverUsed).unwrap();
+        own.status.as_mut().unwrap().ensemble = Some(EnsembleId { value: 1, is_confirmed: true });
+        let other = Report { state, ..report(ServerId(2), Kind::OtherEnsemble).unwrap() };
+        assert!(is_foreign(&other, &own), "it takes no vote from there meanwhile");
+        with_reports([Some(own), Some(other), third], distrust).is_some()
+    };
+    assert!(!leaves(ServerState::Looking, None));
+    assert!(!leaves(ServerState::Looking, report(ServerId(3), Kind::Sure(1))));
+    assert!(leaves(ServerState::Leading, None));
 }
 
 #[test]
