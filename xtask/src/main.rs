@@ -17,6 +17,7 @@ mod linearizable;
 mod macos;
 mod open_files;
 mod pgo;
+mod procedures;
 mod process;
 mod release;
 mod sim;
@@ -82,6 +83,8 @@ enum Command {
     /// Runs the training workload of profile-guided optimization; a step of `dist` and `bench`.
     #[command(hide = true, alias = "lessons")]
     PgoWorkload(pgo::workload::Args),
+    /// Checks that an operator's random steps end no worse on Oxkeeper than on Java.
+    Procedures(procedures::Args),
     /// Restores random points of a history and compares each with a model of the tree.
     RestorePoints(backup::ProofArgs),
     /// Runs backup, restore and undelete under faults, and compares them with a model.
@@ -117,6 +120,7 @@ impl Command {
                 | Command::Failover(_)
                 | Command::Faults(_)
                 | Command::PgoWorkload(_)
+                | Command::Procedures(_)
                 | Command::Recovery(_)
                 | Command::RestorePoints(_)
                 | Command::Soak(_)
@@ -149,6 +153,7 @@ fn main() -> Result<ExitCode> {
         Command::IdleSessions(args) => failover::idle_sessions::run(&args),
         Command::Faults(args) => faults::run(&args),
         Command::PgoWorkload(args) => pgo::workload::run(&args),
+        Command::Procedures(args) => procedures::run(&args),
         Command::Recovery(args) => backup::recover(&args),
         Command::RestorePoints(args) => backup::prove(&args),
         Command::Recurring(args) => release::run(&args, Tier::Recurring),

@@ -154,6 +154,7 @@ fn long() -> Vec<Job> {
                 .reads("interop :!interop/curator :!interop/applications :!interop/bench console")
                 .reads(":!interop/releases")
                 .reads("xtask/src/failover xtask/src/faults.rs xtask/src/differential.rs")
+                .reads("xtask/src/procedures")
                 .reads(DISTRIBUTION),
             job("upstream")
                 .reads("interop/apache interop/kazoo")
@@ -194,6 +195,12 @@ fn faults() -> Vec<Job> {
         xtask("faults-upgrade", "upgrade", "xtask/src/upgrade xtask/src/backup.rs"),
         xtask("faults-injected", "faults --minutes 10", "xtask/src/faults.rs")
             .figure("Faults injected", r"(\d+) faults, "),
+        xtask(
+            "faults-procedures",
+            "procedures --kept --seeds 300 --jobs 4",
+            "xtask/src/procedures",
+        )
+        .figure("Procedures compared with Java", r"(\d+) procedures, "),
         xtask("faults-failover", "failover", "xtask/src/failover interop/failover")
             .recurring()
             .figure("Failovers that no client noticed", r"noticed (\d+) failovers"),

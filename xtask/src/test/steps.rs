@@ -80,6 +80,7 @@ const TESTS: &[Step] = &[
     .long("xtask differential --ensembles --ops 20000 --ops-per-round 5000"),
     servers("linearizable reads", "xtask faults --minutes 2 --linearizable --observers ox")
         .only_long(),
+    servers("operators' procedures", "xtask procedures --kept --seeds 2 --jobs 2 --no-shrink"),
     servers("PGO workload", "xtask pgo-workload").only_long(),
     servers("distribution", "xtask dist --check --dev --out target/dist-check").quick(),
     servers("Helm chart", "interop/deploy/run.sh chart").long("interop/deploy/run.sh chart --full"),
@@ -157,7 +158,9 @@ impl Step {
             "xtask" => std::env::current_exe()?,
             script => workspace_root().join(script),
         };
-        let is_interop = command.starts_with("interop/") || command.starts_with("xtask failover");
+        let is_interop = ["interop/", "xtask failover", "xtask procedures"]
+            .iter()
+            .any(|it| command.starts_with(it));
         Ok(Job {
             name: self.name.to_owned(),
             program,

@@ -19,7 +19,7 @@ pub mod kill9;
 pub mod population;
 pub mod recovery;
 pub mod restore_points;
-mod rng;
+pub mod rng;
 pub mod swap;
 pub mod workload;
 

@@ -1,4 +1,6 @@
-/// The differential test's random numbers: small, seeded, the same on every machine (SplitMix64).
+//! Random numbers of seeded tests.
+
+/// Small, seeded, and the same on every machine (SplitMix64).
 #[derive(Debug, Clone)]
 pub struct Rng(u64);
 
@@ -9,7 +11,7 @@ impl Rng {
     }
 
     /// The next 64 bits.
-    pub fn next(&mut self) -> u64 {
+    pub(crate) fn next(&mut self) -> u64 {
         proto::split_mix64(&mut self.0)
     }
 

@@ -50,6 +50,8 @@ pub(super) struct Member {
     pub(super) kind: ServerKind,
     pub(super) is_observer: bool,
     pub(super) extras: Vec<(String, String)>,
+    /// See [`super::Ensemble::set_server_list`].
+    pub(super) server_list: Option<Vec<MyId>>,
     pub(super) client: SocketAddr,
     /// Where the others really connect.
     pub(super) quorum: SocketAddr,
@@ -76,6 +78,7 @@ impl Member {
             kind,
             is_observer,
             extras,
+            server_list: None,
             client: loopback(free_port()?),
             quorum: SocketAddr::new(peer_host, free_port()?),
             election: SocketAddr::new(peer_host, free_port()?),

@@ -1,3 +1,4 @@
+use std::fmt::Display;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -210,8 +211,10 @@ impl Ensemble {
         if self.founders.is_some() {
             options = options.config("reconfigEnabled", true).config_dir(self.config_dir(id));
         }
-        let is_known =
-            |other: &&Member| other.id == id || self.founders.is_none_or(|last| other.id <= last);
+        let is_known = |other: &&Member| match &me.server_list {
+            Some(list) => list.contains(&other.id),
+            None => other.id == id || self.founders.is_none_or(|last| other.id <= last),
+        };
         for other in self.members.iter().filter(is_known) {
             let (quorum, election) = match &self.links {
                 Some(links) if other.id != id => links.addrs(id, other.id),
@@ -337,6 +340,16 @@ impl Ensemble {
     /// From the next start on, a server of this kind serves there, on the same files.
     pub fn set_kind(&mut self, id: MyId, kind: ServerKind) {
         self.member_mut(id).kind = kind;
+    }
+
+    /// From the next start on, a member's `zoo.cfg` has this line.
+    pub fn set_config(&mut self, id: MyId, key: &str, value: impl Display) {
+        self.member_mut(id).extras.push((key.to_owned(), value.to_string()));
+    }
+
+    /// From the next start on, a member's `zoo.cfg` lists only these; with none it is standalone.
+    pub fn set_server_list(&mut self, id: MyId, list: Vec<MyId>) {
+        self.member_mut(id).server_list = Some(list);
     }
 
     /// Oxkeeper members that start from now on run this program, such as another release.

@@ -1,0 +1,229 @@
+//! What the steps have done to each server, and which refusals that justifies.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Result, ensure};
+use testkit::ensemble::MyId;
+use testkit::java::ServerKind;
+
+use super::observation::{Exception, Observation, Writes};
+use super::steps::{Action, Procedure, SERVERS, Step};
+
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+enum Files {
+    /// New or wiped, and the server has not served since.
+    #[default]
+    Blank,
+    /// The log is from an earlier moment than the other files.
+    ShortLog,
+    Whole,
+}
+
+#[derive(Debug, Default, Clone)]
+struct Disk {
+    files: Files,
+    /// What was last served from it.
+    writes: Writes,
+    /// A disk that has never had a node belongs to none.
+    ensemble: Option<u32>,
+}
+
+#[derive(Debug, Clone)]
+struct Server {
+    kind: ServerKind,
+    /// The voters that it was started with; none while it is stopped.
+    voters: Vec<MyId>,
+    disk: Disk,
+    copy: Option<Disk>,
+}
+
+#[derive(Debug, Clone)]
+pub struct Model {
+    servers: BTreeMap<MyId, Server>,
+    /// The list that a server gets at its next start.
+    voters: Vec<MyId>,
+    last_ensemble: u32,
+}
+
+impl Model {
+    /// Before the first step.
+    pub fn new(procedure: &Procedure) -> Self {
+        let server = |kind| Server { kind, voters: Vec::new(), disk: Disk::default(), copy: None };
+        let servers = SERVERS.map(|id| (id, server(procedure.kind(id)))).into();
+        Model { servers, voters: vec![1, 2, 3], last_ensemble: 0 }
+    }
+
+    pub fn voters(&self) -> &[MyId] {
+        &self.voters
+    }
+
+    pub fn voters_of(&self, id: MyId) -> &[MyId] {
+        &self.servers[&id].voters
+    }
+
+    pub fn is_running(&self, id: MyId) -> bool {
+        !self.voters_of(id).is_empty()
+    }
+
+    pub fn running(&self) -> Vec<MyId> {
+        SERVERS.into_iter().filter(|id| self.is_running(*id)).collect()
+    }
+
+    pub fn has_copy(&self, id: MyId) -> bool {
+        self.servers[&id].copy.is_some()
+    }
+
+    pub fn writes_of(&self, id: MyId) -> &Writes {
+        &self.servers[&id].disk.writes
+    }
+
+    /// Whether `oxkeeper restore` fills this server from the copy of `source`. Java has no such
+    /// command, and an empty or short copy is no backup: then the server gets the copy's files.
+    pub fn uses_restore_command(&self, id: MyId, source: MyId) -> bool {
+        let is_backup = |copy: &Disk| copy.files == Files::Whole && !copy.writes.is_empty();
+        self.servers[&id].kind == ServerKind::Ox
+            && self.servers[&source].copy.as_ref().is_some_and(is_backup)
+    }
+
+    /// Takes a step, or fails without a change if it is not possible now.
+    pub fn apply(&mut self, step: &Step) -> Result<()> {
+        step.servers.iter().try_for_each(|id| self.check(step, *id))?;
+        match step.action {
+            Action::Voters => self.voters = step.servers.clone(),
+            Action::Restore => self.restore(&step.servers),
+            action => step.servers.iter().for_each(|id| self.change(action, *id)),
+        }
+        Ok(())
+    }
+
+    fn check(&self, step: &Step, id: MyId) -> Result<()> {
+        let is_stopped = !self.is_running(id);
+        let needs_copy = "a stopped server and a saved copy";
+        let (is_possible, need) = match step.action {
+            Action::Start => (is_stopped && self.voters.contains(&id), "a stopped voter"),
+            Action::Standalone | Action::Wipe | Action::Move => (is_stopped, "a stopped server"),
+            Action::Stop | Action::Kill => (!is_stopped, "a running server"),
+            Action::Return => (is_stopped && self.has_copy(id), needs_copy),
+            Action::Restore => (is_stopped && self.has_copy(step.servers[0]), needs_copy),
+            _ => return Ok(()),
+        };
+        ensure!(is_possible, "'{step}' needs {need}");
+        Ok(())
+    }
+
+    fn change(&mut self, action: Action, id: MyId) {
+        let server = self.servers.get_mut(&id).expect("steps name known servers");
+        match action {
+            Action::Start => server.voters = self.voters.clone(),
+            Action::Standalone => server.voters = vec![id],
+            Action::Stop | Action::Kill => server.voters.clear(),
+            Action::Wipe => server.disk = Disk::default(),
+            Action::SaveLogFirst if !server.voters.is_empty() => {
+                server.copy = Some(Disk { files: Files::ShortLog, ..server.disk.clone() });
+            }
+            Action::Save | Action::SaveLogFirst | Action::SaveLogLast => {
+                server.copy = Some(server.disk.clone());
+            }
+            Action::Return => server.disk = server.copy.clone().unwrap_or_default(),
+            _ => {}
+        }
+    }
+
+    fn restore(&mut self, ids: &[MyId]) {
+        let ensemble = self.new_ensemble();
+        for id in ids {
+            let mut disk = self.servers[&ids[0]].copy.clone().unwrap_or_default();
+            if self.uses_restore_command(*id, ids[0]) {
+                disk.ensemble = Some(ensemble);
+            }
+            *self.disk_mut(*id) = disk;
+        }
+    }
+
+    /// Notes what the servers have served after a step.
+    pub fn observe(&mut self, observation: &Observation) {
+        for (id, tree) in observation.trees() {
+            let peers = self.voters_of(id).iter().filter(|peer| observation.serves(**peer));
+            let of_peers = peers.filter_map(|peer| self.disk(*peer).ensemble).next();
+            let mut ensemble = self.disk(id).ensemble;
+            if ensemble.is_none() && !tree.is_empty() {
+                ensemble = Some(of_peers.unwrap_or_else(|| self.new_ensemble()));
+            }
+            *self.disk_mut(id) = Disk { files: Files::Whole, writes: tree.clone(), ensemble };
+        }
+    }
+
+    /// Whether the server and a quorum of its voters run, so that it can be expected to serve.
+    pub fn has_quorum(&self, id: MyId, observation: &Observation) -> bool {
+        self.is_running(id) && self.is_quorum(id, self.present(id, observation).len())
+    }
+
+    /// Why this server may refuse to serve. The steps must justify it, and a log must name it.
+    pub fn excuse(&self, id: MyId, observation: &Observation) -> Option<Exception> {
+        let present = self.present(id, observation);
+        let has_leader = present.iter().any(|voter| observation.serves(*voter));
+        // Without a leader, one server's wait may be what holds up the others.
+        let waiting = if has_leader { &[id] } else { &present[..] };
+        let is_named = |exception| waiting.iter().any(|id| observation.names(*id, exception));
+        let is_justified = |exception| match exception {
+            Exception::UnsureVoter => !has_leader && self.needs_absent_voter(id, &present),
+            Exception::OtherEnsemble => self.may_stay_out(id, &present),
+            Exception::DamagedData => {
+                self.voters_of(id) == [id] && self.disk(id).files == Files::ShortLog
+            }
+        };
+        Exception::ALL.into_iter().find(|it| is_justified(*it) && is_named(*it))
+    }
+
+    fn needs_absent_voter(&self, id: MyId, present: &[MyId]) -> bool {
+        let is_any_absent =
+            present.len() < self.voters_of(id).len() || self.has_two_ensembles(present);
+        let sure = present.iter().filter(|voter| !self.is_unsure(**voter, present));
+        is_any_absent && !self.is_quorum(id, sure.count())
+    }
+
+    fn is_unsure(&self, id: MyId, present: &[MyId]) -> bool {
+        let own = self.disk(id);
+        let has_more = |other: &Disk| {
+            (own.files == Files::Blank && other.files != Files::Blank)
+                || (own.writes.is_empty() && !other.writes.is_empty())
+        };
+        self.servers[&id].kind == ServerKind::Ox
+            && (own.files == Files::ShortLog || present.iter().any(|it| has_more(self.disk(*it))))
+    }
+
+    /// A quorum of one ensemble has to serve, unless a Java voter, which names none, is present.
+    fn may_stay_out(&self, id: MyId, present: &[MyId]) -> bool {
+        let has_java = present.iter().any(|voter| self.servers[voter].kind == ServerKind::Java);
+        let own = self.disk(id).ensemble;
+        let same = present.iter().filter(|it| own.is_some() && self.disk(**it).ensemble == own);
+        self.has_two_ensembles(present) && (has_java || !self.is_quorum(id, same.count()))
+    }
+
+    fn has_two_ensembles(&self, ids: &[MyId]) -> bool {
+        BTreeSet::from_iter(ids.iter().filter_map(|id| self.disk(*id).ensemble)).len() > 1
+    }
+
+    /// The server itself, and those of its voters that run and have it in their own lists.
+    fn present(&self, id: MyId, observation: &Observation) -> Vec<MyId> {
+        let takes_part = |voter| self.voters_of(voter).contains(&id) && observation.is_up(voter);
+        self.voters_of(id).iter().copied().filter(|it| *it == id || takes_part(*it)).collect()
+    }
+
+    fn is_quorum(&self, id: MyId, count: usize) -> bool {
+        2 * count > self.voters_of(id).len()
+    }
+
+    fn new_ensemble(&mut self) -> u32 {
+        self.last_ensemble += 1;
+        self.last_ensemble
+    }
+
+    fn disk(&self, id: MyId) -> &Disk {
+        &self.servers[&id].disk
+    }
+
+    fn disk_mut(&mut self, id: MyId) -> &mut Disk {
+        &mut self.servers.get_mut(&id).expect("steps name known servers").disk
+    }
+}
