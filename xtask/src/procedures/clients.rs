@@ -49,6 +49,13 @@ impl Clients {
         }
     }
 
+    /// Whether the server's ensemble has accepted this list.
+    pub fn reconfig(&mut self, id: MyId, members: &str) -> bool {
+        let body = request::reconfig(None, None, Some(members), -1);
+        let reply = self.call(id, |client| client.ask(OpCode::Reconfig, &body));
+        reply.is_some_and(|reply| reply.header.err == 0)
+    }
+
     /// What the server has after a `sync`. A server without a client gets a new one.
     pub fn read(&mut self, id: MyId, server: SocketAddr) -> Option<Writes> {
         if let Entry::Vacant(place) = self.connected.entry(id) {

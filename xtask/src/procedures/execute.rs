@@ -1,6 +1,7 @@
 //! Takes the steps of a procedure on real servers, and observes them after each.
 
 use std::collections::BTreeMap;
+use std::fs;
 use std::net::TcpStream;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -27,13 +28,18 @@ const SLOW_DISK: Duration = Duration::from_millis(50);
 /// Long enough for Oxkeeper to record how far its log goes.
 const BETWEEN_VOLUMES: Duration = Duration::from_millis(1500);
 
-/// One observation for each step. `report` gets each as it is made.
+/// One observation for each step; `report` gets each as it is made. The run ends before a
+/// `reconfig` of servers that do not all serve, which no operator would send.
 pub fn execute(
     procedure: &Procedure,
     report: impl Fn(&Step, &Observation),
 ) -> Result<Vec<Observation>> {
     let mut run = Run::new(procedure)?;
     for step in &procedure.steps {
+        let serves = |id: &MyId| run.observations.last().is_some_and(|it| it.serves(*id));
+        if step.action == Action::Reconfig && !step.servers.iter().all(serves) {
+            break;
+        }
         run.take(step).with_context(|| format!("'{step}' of '{procedure}'"))?;
         let observation = run.settle(step);
         report(step, &observation);
@@ -48,6 +54,8 @@ struct Run {
     clients: Clients,
     /// The length of each server's output when it started or last served.
     old_output: BTreeMap<MyId, usize>,
+    /// The list in each server's configuration, which a `reconfig` changes.
+    lists: BTreeMap<MyId, Vec<MyId>>,
     observations: Vec<Observation>,
 }
 
@@ -68,11 +76,15 @@ impl Run {
         if procedure.has(Action::Slow) || procedure.has(Action::Fast) {
             options = options.with_disks();
         }
+        if procedure.has(Action::Reconfig) {
+            options = options.founded_by(3).property("zookeeper.skipACL", "yes");
+        }
         let mut run = Run {
             ensemble: options.create()?,
             model: Model::new(procedure),
             clients: Clients::default(),
             old_output: BTreeMap::new(),
+            lists: BTreeMap::new(),
             observations: Vec::new(),
         };
         for id in SERVERS {
@@ -91,6 +103,7 @@ impl Run {
             Action::Write => self.clients.write(self.observations.len() + 1),
             Action::SaveLogFirst => self.save_apart(ids, Volume::Log, Volume::Data)?,
             Action::SaveLogLast => self.save_apart(ids, Volume::Data, Volume::Log)?,
+            Action::Reconfig => self.reconfig(ids)?,
             Action::Cut => {
                 ids.iter().for_each(|id| self.ensemble.links().set_around(*id, Flow::Silent));
                 thread::sleep(CUT);
@@ -136,11 +149,30 @@ impl Run {
         let port = if voters.is_empty() { self.ensemble.addr(id) } else { election };
         self.old_output.insert(id, self.ensemble.output(id).len());
         self.ensemble.set_config(id, "standaloneEnabled", voters.is_empty());
+        let is_new_list = self.lists.insert(id, voters.clone()).as_ref() != Some(&voters);
+        if is_new_list && self.ensemble.config_dir(id).exists() {
+            fs::remove_dir_all(self.ensemble.config_dir(id))?;
+        }
         self.ensemble.set_server_list(id, voters);
         self.ensemble.start(id)?;
         let has_started =
             || TcpStream::connect(port).is_ok() || !self.ensemble.awake().contains(&id);
         ensure!(holds_within(TIMEOUT, has_started), "server {id} does not listen on {port}");
+        Ok(())
+    }
+
+    fn reconfig(&mut self, ids: &[MyId]) -> Result<()> {
+        let members = Vec::from_iter(ids.iter().map(|id| self.ensemble.spec(*id))).join(",");
+        // A leader that is replaced may close the connection instead of answering.
+        let is_accepted = || {
+            let is_connected = self.clients.read(ids[0], self.ensemble.addr(ids[0])).is_some();
+            is_connected && self.clients.reconfig(ids[0], &members)
+        };
+        ensure!(holds_within(PATIENCE, is_accepted), "all serve, but the new list is refused");
+        self.lists.extend(ids.iter().map(|id| (*id, ids.to_vec())));
+        for id in self.ensemble.awake().into_iter().filter(|id| !ids.contains(id)) {
+            self.ensemble.stop(id)?;
+        }
         Ok(())
     }
 
@@ -155,9 +187,11 @@ impl Run {
 
     /// Waits until each server with a quorum serves or has an excuse, or until patience ends.
     fn settle(&mut self, step: &Step) -> Observation {
-        // Only a start or a stop gives a server that has refused another chance.
-        let is_new_chance =
-            matches!(step.action, Action::Start | Action::Standalone | Action::Stop | Action::Kill);
+        // Other steps give a server that has refused no new chance.
+        let is_new_chance = matches!(
+            step.action,
+            Action::Start | Action::Standalone | Action::Stop | Action::Kill | Action::Fast
+        );
         let deadline = Instant::now() + PATIENCE;
         loop {
             let observation = self.look();

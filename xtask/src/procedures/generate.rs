@@ -13,7 +13,8 @@ pub fn generate(seed: u64) -> Procedure {
     let mut kinds = vec![Ox, Java, rng.number(&[Ox, Java])];
     kinds.rotate_left(rng.below(3));
     let procedure = Procedure { kinds, steps: Vec::new() };
-    let mut operator = Operator { rng, model: Model::new(&procedure), procedure };
+    let uses_reconfig = rng.chance(300);
+    let mut operator = Operator { rng, uses_reconfig, model: Model::new(&procedure), procedure };
     operator.open();
     for _ in 0..2 + operator.rng.below(3) {
         operator.task();
@@ -24,6 +25,8 @@ pub fn generate(seed: u64) -> Procedure {
 
 struct Operator {
     rng: Rng,
+    /// Changes the list with `reconfig` instead of restarts. No link can be cut then.
+    uses_reconfig: bool,
     model: Model,
     procedure: Procedure,
 }
@@ -53,7 +56,7 @@ impl Operator {
     }
 
     fn task(&mut self) {
-        match self.rng.weighted(&[3, 3, 3, 2, 3, 3, 2, 2, 1, 1]) {
+        match self.rng.weighted(&[3, 2, 3, 3, 3, 3, 2, 2, 1, 2]) {
             0 => {
                 // It stays away during the next task.
                 let id = self.one_voter();
@@ -76,6 +79,7 @@ impl Operator {
                 self.restart(&[restarted]);
                 self.step(Action::Fast, &slow);
             }
+            _ if self.uses_reconfig => self.resize(),
             _ => {
                 let ids = self.some_voters();
                 self.step(Action::Cut, &ids);
@@ -90,6 +94,11 @@ impl Operator {
             self.save(action, &ids);
         }
         let is_outage = self.rng.chance(300);
+        let away = self.one_voter();
+        if !is_outage && !ids.contains(&away) && self.rng.chance(500) {
+            self.take_down(&[away]);
+            self.write(500);
+        }
         self.take_down(&if is_outage { self.model.running() } else { ids.clone() });
         self.step(action, &ids);
         if self.rng.chance(700) {
@@ -138,12 +147,11 @@ impl Operator {
         self.take_down(&[id]);
     }
 
-    /// Changes the list by one server with a rolling restart, or by any number during an outage.
+    /// Changes the list by one server while the others serve, or by any number during an outage.
     fn resize(&mut self) {
         let old = self.model.voters().to_vec();
-        let is_rolling = self.rng.chance(500);
+        let is_rolling = self.uses_reconfig || self.rng.chance(600);
         let sizes: &[usize] = match old.len() {
-            1 => &[3],
             3 if is_rolling => &[4],
             3 => &[1, 5],
             5 if is_rolling => &[4],
@@ -153,12 +161,24 @@ impl Operator {
         let new = &SERVERS[..self.rng.number(sizes)];
         let leaving: Vec<MyId> = old.iter().copied().filter(|id| !new.contains(id)).collect();
         let is_rolling = is_rolling && old.len().abs_diff(new.len()) == 1;
+        if is_rolling && self.uses_reconfig {
+            return self.reconfig(new);
+        }
         self.take_down(if is_rolling { &leaving } else { &old });
         self.step(Action::Voters, new);
         for id in self.shuffled(&self.model.running()) {
             self.restart(&[id]);
         }
         self.start_stopped();
+    }
+
+    fn reconfig(&mut self, new: &[MyId]) {
+        self.start_stopped();
+        if new.len() > self.model.voters().len() {
+            self.step(Action::Voters, new);
+            self.start_stopped();
+        }
+        self.step(Action::Reconfig, new);
     }
 
     fn restart(&mut self, ids: &[MyId]) {

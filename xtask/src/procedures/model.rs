@@ -90,6 +90,7 @@ impl Model {
         step.servers.iter().try_for_each(|id| self.check(step, *id))?;
         match step.action {
             Action::Voters => self.voters = step.servers.clone(),
+            Action::Reconfig => self.reconfig(&step.servers),
             Action::Restore => self.restore(&step.servers),
             action => step.servers.iter().for_each(|id| self.change(action, *id)),
         }
@@ -103,6 +104,7 @@ impl Model {
             Action::Start => (is_stopped && self.voters.contains(&id), "a stopped voter"),
             Action::Standalone | Action::Wipe | Action::Move => (is_stopped, "a stopped server"),
             Action::Stop | Action::Kill => (!is_stopped, "a running server"),
+            Action::Reconfig => (self.voters_of(id).len() > 1, "running members of an ensemble"),
             Action::Return => (is_stopped && self.has_copy(id), needs_copy),
             Action::Restore => (is_stopped && self.has_copy(step.servers[0]), needs_copy),
             _ => return Ok(()),
@@ -126,6 +128,13 @@ impl Model {
             }
             Action::Return => server.disk = server.copy.clone().unwrap_or_default(),
             _ => {}
+        }
+    }
+
+    fn reconfig(&mut self, ids: &[MyId]) {
+        self.voters = ids.to_vec();
+        for id in SERVERS {
+            self.change(if ids.contains(&id) { Action::Start } else { Action::Stop }, id);
         }
     }
 
@@ -204,9 +213,9 @@ impl Model {
         BTreeSet::from_iter(ids.iter().filter_map(|id| self.disk(*id).ensemble)).len() > 1
     }
 
-    /// The server itself, and those of its voters that run and have it in their own lists.
+    /// The server itself, and those of its voters that run as members of an ensemble.
     fn present(&self, id: MyId, observation: &Observation) -> Vec<MyId> {
-        let takes_part = |voter| self.voters_of(voter).contains(&id) && observation.is_up(voter);
+        let takes_part = |voter| self.voters_of(voter).len() > 1 && observation.is_up(voter);
         self.voters_of(id).iter().copied().filter(|it| *it == id || takes_part(*it)).collect()
     }
 

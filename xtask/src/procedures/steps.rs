@@ -28,12 +28,13 @@ pub enum Action {
     Return,
     Restore,
     Voters,
+    Reconfig,
     Slow,
     Fast,
     Cut,
 }
 
-pub const WORDS: [(Action, &str); 16] = [
+pub const WORDS: [(Action, &str); 17] = [
     (Action::Start, "start"),
     (Action::Standalone, "standalone"),
     (Action::Stop, "stop"),
@@ -47,6 +48,7 @@ pub const WORDS: [(Action, &str); 16] = [
     (Action::Return, "return"),
     (Action::Restore, "restore"),
     (Action::Voters, "voters"),
+    (Action::Reconfig, "reconfig"),
     (Action::Slow, "slow"),
     (Action::Fast, "fast"),
     (Action::Cut, "cut"),
@@ -128,6 +130,10 @@ impl FromStr for Procedure {
         ensure!(!kinds.is_empty(), "a procedure begins with its servers, such as 'ox ox java:'");
         let steps = steps.split(';').map(parse_step).collect::<Result<Vec<_>>>()?.concat();
         let procedure = Procedure { kinds, steps };
+        ensure!(
+            !(procedure.has(Action::Cut) && procedure.has(Action::Reconfig)),
+            "'cut' needs a proxy for each pair of servers, which 'reconfig' would bypass"
+        );
         let mut model = Model::new(&procedure);
         procedure.steps.iter().try_for_each(|step| model.apply(step))?;
         Ok(procedure)

@@ -78,6 +78,8 @@ pub fn fault(
     let java_models = models(procedure, java);
     incidents(procedure, ours).into_iter().find_map(|mut incident| {
         let Incident { step, server, .. } = incident;
+        // Java's run may have ended earlier.
+        java.get(step)?;
         let is_fault = match incident.harm {
             Harm::Loss => {
                 let kept = kept_by_java(server, &java_models[step], &java[step]);
