@@ -35,14 +35,7 @@ impl Disk {
     /// Leaves only `myid`.
     pub fn clear(&self) -> Result<()> {
         fs::create_dir_all(&self.0)?;
-        for entry in fs::read_dir(&self.0)? {
-            let path = entry?.path();
-            if path.is_dir() {
-                fs::remove_dir_all(path)?;
-            } else if !path.ends_with("myid") {
-                fs::remove_file(path)?;
-            }
-        }
+        prune(&self.0, None)?;
         Ok(fs::create_dir(self.log_dir())?)
     }
 
@@ -54,9 +47,11 @@ impl Disk {
         .with_context(|| format!("cannot copy {} to {}", self.0.display(), to.0.display()))
     }
 
-    /// The log is copied last, so that it is not behind the other files of a running server.
+    /// Files that both have keep their inodes, as when a volume returns to a snapshot. The log is
+    /// copied last, so that it is not behind the other files of a running server.
     pub fn replace_with(&self, source: &Disk) -> Result<()> {
-        self.clear()?;
+        fs::create_dir_all(&self.0)?;
+        prune(&self.0, Some(&source.0))?;
         source.copy_volume(Volume::Data, self)?;
         source.copy_volume(Volume::Log, self)
     }
@@ -80,6 +75,21 @@ impl Disk {
     }
 }
 
+/// Removes what `other` lacks, except `myid`.
+fn prune(dir: &Path, other: Option<&Path>) -> io::Result<()> {
+    for entry in fs::read_dir(dir)? {
+        let name = entry?.file_name();
+        let path = dir.join(&name);
+        match other.map(|other| other.join(&name)).filter(|twin| twin.exists()) {
+            Some(twin) if path.is_dir() => prune(&path, Some(&twin))?,
+            None if path.is_dir() => fs::remove_dir_all(path)?,
+            None if name != "myid" => fs::remove_file(path)?,
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
 /// Without `myid` and the other volume.
 fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
@@ -89,8 +99,7 @@ fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
             continue;
         }
         let (from, to) = (from.join(&name), to.join(&name));
-        let copied =
-            if from.is_dir() { copy_dir(&from, &to) } else { fs::copy(from, to).map(drop) };
+        let copied = if from.is_dir() { copy_dir(&from, &to) } else { copy_file(&from, &to) };
         match copied {
             // A running server has renamed a temporary file.
             Err(error) if error.kind() == ErrorKind::NotFound => {}
@@ -98,4 +107,10 @@ fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
         }
     }
     Ok(())
+}
+
+/// Leaves an equal file untouched, times included.
+fn copy_file(from: &Path, to: &Path) -> io::Result<()> {
+    let bytes = fs::read(from)?;
+    if fs::read(to).is_ok_and(|old| old == bytes) { Ok(()) } else { fs::write(to, bytes) }
 }

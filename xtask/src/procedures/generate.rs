@@ -100,6 +100,9 @@ impl Operator {
             self.write(500);
         }
         self.take_down(&if is_outage { self.model.running() } else { ids.clone() });
+        if action == Action::Return && self.rng.chance(400) {
+            self.step(Action::Wipe, &ids);
+        }
         self.step(action, &ids);
         if self.rng.chance(700) {
             self.start(&ids);

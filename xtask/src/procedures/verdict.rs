@@ -42,6 +42,10 @@ pub fn incidents(procedure: &Procedure, run: &[Observation]) -> Vec<Incident> {
     let mut incidents = Vec::new();
     for (step, (model, seen)) in models(procedure, run).iter().zip(run).enumerate() {
         let is_excused = |id| !seen.serves(id) && model.excuse(id, seen).is_some();
+        let before = step.checked_sub(1).map(|it| &run[it]);
+        // Java closes every client when it loses its leader.
+        let has_lost_leader =
+            before.and_then(Observation::leader).is_some_and(|id| !seen.is_up(id));
         for server in model.running() {
             let mut note = |harm, lost| incidents.push(Incident { harm, step, server, lost });
             let Some(tree) = seen.tree(server) else {
@@ -54,13 +58,12 @@ pub fn incidents(procedure: &Procedure, run: &[Observation]) -> Vec<Incident> {
             let voters = model.voters_of(server).iter().copied();
             let sources = voters.filter(|id| model.is_running(*id) && !is_excused(*id));
             let mut due: Writes = sources.flat_map(|id| model.writes_of(id).clone()).collect();
-            let earlier = step.checked_sub(1).map(|it| &run[it].acknowledged);
-            due.extend(&seen.acknowledged - earlier.unwrap_or(&Writes::new()));
+            due.extend(before.map(|it| &seen.acknowledged - &it.acknowledged).unwrap_or_default());
             let lost = &(&due & &seen.acknowledged) - tree;
             if !lost.is_empty() {
                 note(Harm::Loss, lost);
             }
-            if seen.connection(server) == Some(Connection::Closed) {
+            if seen.connection(server) == Some(Connection::Closed) && !has_lost_leader {
                 note(Harm::ClosedClient, Writes::new());
             }
         }
@@ -233,6 +236,13 @@ mod tests {
         let forked = "_; _; -; a a; ac ac";
         let (ours, java) = (format!("{forked}; ab ab ab"), format!("{forked}; ac ac ac"));
         assert_eq!(harm(steps, &ours, &java), None);
+    }
+
+    #[test]
+    fn clients_that_go_with_the_leader_need_no_run_on_java() {
+        let procedure = format!("ox: {OPENING}; write; kill 3").parse().unwrap();
+        assert!(incidents(&procedure, &run("ab ab ab*; ab! ab*!")).is_empty());
+        assert_eq!(incidents(&procedure, &run("ab ab* ab; ab! ab*")).len(), 1);
     }
 
     #[test]
