@@ -197,7 +197,7 @@ fn faults() -> Vec<Job> {
             .figure("Faults injected", r"(\d+) faults, "),
         xtask(
             "faults-procedures",
-            "procedures --kept --seeds 300 --jobs 4",
+            "procedures --kept --seeds 300 --jobs 3",
             "xtask/src/procedures",
         )
         .figure("Procedures compared with Java", r"(\d+) procedures, "),

@@ -80,7 +80,10 @@ const TESTS: &[Step] = &[
     .long("xtask differential --ensembles --ops 20000 --ops-per-round 5000"),
     servers("linearizable reads", "xtask faults --minutes 2 --linearizable --observers ox")
         .only_long(),
-    servers("operators' procedures", "xtask procedures --kept --seeds 2 --jobs 2 --no-shrink"),
+    servers(
+        "operators' procedures",
+        "xtask procedures --kept --seed 3 --seeds 3 --jobs 2 --no-shrink",
+    ),
     servers("PGO workload", "xtask pgo-workload").only_long(),
     servers("distribution", "xtask dist --check --dev --out target/dist-check").quick(),
     servers("Helm chart", "interop/deploy/run.sh chart").long("interop/deploy/run.sh chart --full"),
