@@ -23,7 +23,7 @@ use observation::Observation;
 use steps::Procedure;
 use verdict::{Harm, Incident};
 
-/// Elections race on both sides, so a fault counts only if it occurs again this often in a row.
+/// Elections race on both sides, so a procedure fails only if it does so this often again.
 const REPEATS: usize = 2;
 
 /// Options of `cargo xtask procedures`.
@@ -104,15 +104,19 @@ fn kept() -> Result<Vec<(String, Procedure)>> {
 /// Prints the result, and returns whether the procedure has passed.
 fn judge(args: &Args, name: &str, procedure: &Procedure) -> Result<bool> {
     let begun = Instant::now();
-    let Some(fault) = compare(args, procedure)? else {
+    let Some(mut fault) = compare(args, procedure)? else {
         println!("{name}: passed in {} s", begun.elapsed().as_secs());
         return Ok(true);
     };
-    let mut failing = procedure.with_steps(procedure.steps[..=fault.step].to_vec());
+    let mut failing = procedure.up_to(fault.step);
     let command = |procedure: &Procedure| format!("cargo xtask procedures --run '{procedure}'");
-    if !repeats(args, &failing, fault.harm)? {
-        println!("{name}: passed; this did not repeat: {fault}\n  {}", command(&failing));
-        return Ok(true);
+    for _ in 0..REPEATS {
+        // Any fault counts, so that one that comes and goes does not hide an earlier one.
+        let Some(again) = compare(args, &failing)? else {
+            println!("{name}: passed; this did not repeat: {fault}\n  {}", command(&failing));
+            return Ok(true);
+        };
+        (failing, fault) = (failing.up_to(again.step), again);
     }
     println!("{name}: FAILED: after the last step, {fault}\n  {}", command(&failing));
     if !args.no_shrink {
@@ -138,7 +142,7 @@ fn compare(args: &Args, procedure: &Procedure) -> Result<Option<Incident>> {
     if !args.always_java {
         let incidents = verdict::incidents(procedure, &ours);
         let Some(last) = incidents.iter().map(|it| it.step).max() else { return Ok(None) };
-        on_java.steps.truncate(last + 1);
+        on_java = on_java.up_to(last);
     }
     Ok(verdict::fault(procedure, &ours, &execute(args, &on_java)?))
 }

@@ -87,6 +87,11 @@ impl Procedure {
         Procedure { kinds: vec![kind], steps: self.steps.clone() }
     }
 
+    /// Without the steps after the one with this index.
+    pub fn up_to(&self, last: usize) -> Procedure {
+        Procedure { kinds: self.kinds.clone(), steps: self.steps[..=last].to_vec() }
+    }
+
     pub fn has(&self, action: Action) -> bool {
         self.steps.iter().any(|step| step.action == action)
     }
