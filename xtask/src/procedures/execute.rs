@@ -115,6 +115,7 @@ impl Run {
                 let mut ids = ids.clone();
                 ids.sort_by_key(|id| Some(*id) == leader);
                 ids.iter().try_for_each(|id| self.take_on(step, *id))?;
+                self.ensemble.outwait_links();
             }
             _ => ids.iter().try_for_each(|id| self.take_on(step, *id))?,
         }

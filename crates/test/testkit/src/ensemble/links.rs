@@ -35,7 +35,8 @@ pub enum Flow {
     Cut,
 }
 
-const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a connection is held for a port that is closed.
+pub(super) const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
 /// The largest chunk that passes [`Flow::SmallMtu`].
 const SMALL_MTU_BYTES: usize = 1200;
 /// [`Flow::Lossy`] loses one in so many transmissions.

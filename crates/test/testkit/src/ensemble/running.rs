@@ -8,7 +8,7 @@ use std::time::Duration;
 use proto::Zxid;
 use tempfile::TempDir;
 
-use super::links::Links;
+use super::links::{Links, OPENING_TIMEOUT};
 use super::member::{Member, Mode, status};
 use super::{EnsembleOptions, Error, MyId};
 use crate::client::{Client, Hello};
@@ -87,6 +87,14 @@ impl Ensemble {
     /// When the ensemble was not made with [`EnsembleOptions::with_links`].
     pub fn links(&self) -> &Links {
         self.links.as_ref().expect("the ensemble was made with links")
+    }
+
+    /// Waits until the links, if there are any, have dropped the connections that they hold for
+    /// closed ports. Until then a server that starts can get messages from one that has ended.
+    pub fn outwait_links(&self) {
+        if self.links.is_some() {
+            thread::sleep(OPENING_TIMEOUT * 3 / 2);
+        }
     }
 
     /// Where a member's clients connect.
