@@ -170,11 +170,16 @@ impl Args {
                 "the new znodes do not inherit the digest entries of their parent's ACL, which only \
                  its administrators can read. Push as one of those to keep them",
             );
-            // The server refuses such an entry from a session without a login.
+            // The server refuses such an entry from a session without a login. That refusal is right
+            // where nobody else could change the znode afterwards.
             if client.who_am_i().await.is_ok_and(|ids| ids.iter().all(|id| id.scheme() == "ip")) {
                 for acl in protected.values_mut() {
                     let others = acl.entries().iter().filter(|entry| !names_pusher(entry));
-                    *acl = Vec::from_iter(others.cloned()).into();
+                    let granted = others.clone().fold(0, |all, entry| all | entry.perms);
+                    let changes = perms::WRITE | perms::DELETE;
+                    if granted & perms::ADMIN != 0 || granted & changes == changes {
+                        *acl = Vec::from_iter(others.cloned()).into();
+                    }
                 }
             }
         }
