@@ -8,6 +8,8 @@ pub(in crate::clients) const TURN_BYTES: usize = 128 << 10;
 const EVENTS_BEHIND_BYTES: usize = 4 << 20;
 /// A connection with more unread events is closed when the memory for output is used up.
 const EVENT_BACKLOG_BYTES: usize = 16 << 20;
+/// The same for the entries of its queue, which it shares with no other connection.
+const ENTRY_BACKLOG_BYTES: usize = 32 << 10;
 
 /// The pace of a connection's output.
 #[derive(Debug, Default)]
@@ -58,5 +60,6 @@ impl Pacing {
 
     pub(crate) fn has_many_events(&self, out: &SendBuffer) -> bool {
         self.copied_event_bytes + out.event_backlog_bytes() > EVENT_BACKLOG_BYTES
+            || out.entry_bytes() > ENTRY_BACKLOG_BYTES
     }
 }

@@ -129,7 +129,12 @@ impl SendBuffer {
 
     /// The memory that the connection holds alone for its output.
     pub(super) fn memory_bytes(&self) -> usize {
-        self.owned_bytes() + self.of_queue(SendQueue::entry_bytes)
+        self.owned_bytes() + self.entry_bytes()
+    }
+
+    /// See [`SendQueue::entry_bytes`].
+    pub(crate) fn entry_bytes(&self) -> usize {
+        self.of_queue(SendQueue::entry_bytes)
     }
 
     /// The unsent bytes that the tree or other connections may hold too.
