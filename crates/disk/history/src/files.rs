@@ -18,8 +18,13 @@ use crate::{Account, Error, OutOfMemory, Reservation, Stamp, acl_bytes};
 /// `restore --data-dir` skips at least so many epochs, unless it is given one.
 const RESTORE_EPOCHS_MIN: u32 = 1 << 16;
 
-/// Whether more epochs lie between these two than elections explain.
+/// Whether more epochs lie between these two than elections explain. Restored data is at the start of
+/// an epoch and goes on in one that counts the clock, so a skip from such a start tells nothing.
 pub fn skips_to_restored_epoch(before: Zxid, after: Zxid) -> bool {
+    before.counter() != 0 && skips_epochs(before, after)
+}
+
+fn skips_epochs(before: Zxid, after: Zxid) -> bool {
     after.epoch().saturating_sub(before.epoch()) >= RESTORE_EPOCHS_MIN
 }
 
@@ -228,7 +233,8 @@ impl LogFiles {
         // The id of a restored ensemble is a checksum, followed by its first epoch.
         let first_epoch =
             state.map(|it| it.ensemble).filter(|id| id >> 32 != 0).map(|id| id as u32);
-        Ok(skips_to_restored_epoch(before, after)
+        let is_restored_start = first_epoch.is_some_and(|epoch| before == Zxid::new(epoch, 0));
+        Ok((skips_epochs(before, after) && !is_restored_start)
             || first_epoch.is_some_and(|epoch| before.epoch() < epoch && epoch <= after.epoch()))
     }
 

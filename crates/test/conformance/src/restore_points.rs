@@ -117,7 +117,9 @@ pub fn run(options: Options) -> Result<()> {
         let source = if point % 2 == 0 { &backup } else { ensemble.data_dir(3) };
         let (zxid, target) = (rng.number(&zxids), tempfile::tempdir_in(&folder)?);
         let mut command = Command::new(ox_binary()?);
-        command.args(["restore", "--at", &zxid.to_string(), "--from"]).arg(source);
+        command
+            .args(["restore", "--keep-sessions", "--at", &zxid.to_string(), "--from"])
+            .arg(source);
         succeed(command.arg("--data-dir").arg(target.path()))?;
         let (restored, expected) = (read(target.path())?, &history[&zxid]);
         let mut paths = restored.keys().chain(expected.keys());

@@ -29,8 +29,28 @@ fn a_directory_in_use_or_not_empty_is_refused() {
     shell.fails("restore --from b --data-dir r --epoch 0", "--epoch must be above");
     shell.run("restore --from b --data-dir r --dry-run");
     assert!(!shell.path("r").exists());
-    assert!(shell.restored("--from b").contains_key("/lock"));
+    assert!(shell.restored("--from b --keep-sessions").contains_key("/lock"));
+    assert!(!shell.restored("--from b").contains_key("/lock"));
     assert!(!shell.restored("--from b --expire-sessions").contains_key("/lock"));
+}
+
+#[test]
+fn the_history_of_a_restored_server_has_no_gap_at_its_start() {
+    let mut shell = Shell::new();
+    let mut server = shell.start("data", ServerOptions::new());
+    create(&mut connect(server.client_addr()), "/a");
+    shell.run("backup --to b");
+    server.kill();
+    shell.run("restore --from b --data-dir r");
+    let server = shell.start("r", ServerOptions::new());
+    shell.run("backup --to c");
+    create(&mut connect(server.client_addr()), "/b");
+    shell.run("backup --to c");
+    assert!(shell.run("changes / --since oldest").contains("/b"));
+    for source in ["c", "r"] {
+        let tree = shell.restored(&format!("--from {source}"));
+        assert!(tree.contains_key("/a") && tree.contains_key("/b"), "{source}");
+    }
 }
 
 #[test]
@@ -92,11 +112,22 @@ fn restore_ensemble(kinds: [ServerKind; 3]) {
     let version_dir = |id| ensemble.data_dir(id).join("version-2");
     for id in [1, 2] {
         fs::rename(version_dir(id), shell.path(&format!("old{id}"))).unwrap();
-        shell.run(&format!("restore --from b --data-dir {}", ensemble.data_dir(id).display()));
+        shell.run(&format!(
+            "restore --from b --keep-sessions --data-dir {}",
+            ensemble.data_dir(id).display()
+        ));
     }
     assert_eq!(files(&version_dir(1)), files(&version_dir(2)));
     (1..=3).zip(kinds).for_each(|(id, kind)| ensemble.set_kind(id, kind));
-    [3, 1, 2].into_iter().for_each(|id| ensemble.start(id).unwrap());
+    [1, 2].into_iter().for_each(|id| ensemble.start(id).unwrap());
+    ensemble.wait_for_leader().unwrap();
+    ensemble.start(3).unwrap();
+    if kinds[2] == ServerKind::Ox {
+        eventually(|| ensemble.output(3).contains("This server stays out of another ensemble"));
+        ensemble.kill(3);
+        fs::rename(ensemble.data_dir(3).join("version-2"), shell.path("old3")).unwrap();
+        ensemble.start(3).unwrap();
+    }
     ensemble.wait_until_all_serve().unwrap();
     for id in 1..=3 {
         let mut client =
@@ -112,7 +143,7 @@ fn restore_ensemble(kinds: [ServerKind; 3]) {
 }
 
 #[test]
-fn a_restored_ensemble_keeps_its_clients_and_replaces_a_forgotten_member() {
+fn a_restored_ensemble_keeps_its_clients_and_a_forgotten_member_stays_out() {
     restore_ensemble([ServerKind::Ox; 3]);
 }
 
