@@ -1,4 +1,4 @@
-//! `cargo xtask upgrade`: this program beside, and after, each earlier release.
+//! `cargo xtask upgrade`: this program beside the preceding release, and after each earlier one.
 
 mod stored_data;
 
@@ -20,11 +20,14 @@ struct Release {
     has_backups_and_limits: bool,
 }
 
-const RELEASES: [Release; 3] = [
+const RELEASES: [Release; 4] = [
     Release { commit: "d273eac", has_backups_and_limits: false },
     Release { commit: "31c78c9a", has_backups_and_limits: true },
     Release { commit: "5ca5dab5", has_backups_and_limits: true },
+    Release { commit: PRECEDING, has_backups_and_limits: true },
 ];
+/// The release from which a running ensemble upgrades.
+const PRECEDING: &str = "9502cec7";
 const CLIENTS: usize = 4;
 /// How long each mixture of releases is under load.
 const LOAD_TIME: Duration = Duration::from_secs(2);
@@ -33,12 +36,12 @@ pub fn run() -> Result<ExitCode> {
     let new = ox_binary()?;
     for release @ Release { commit, .. } in &RELEASES {
         let old = build(commit)?;
-        let answered =
-            upgrade_and_roll_back(&old, &new).with_context(|| format!("release {commit}"))?;
-        println!("{commit}: upgraded and rolled back twice, {answered} requests answered");
         stored_data::check(release, &old, &new).with_context(|| format!("data of {commit}"))?;
         println!("{commit}: its stored data opens");
     }
+    let answered = upgrade_and_roll_back(&build(PRECEDING)?, &new)
+        .with_context(|| format!("release {PRECEDING}"))?;
+    println!("{PRECEDING}: upgraded and rolled back twice, {answered} requests answered");
     Ok(ExitCode::SUCCESS)
 }
 
