@@ -34,6 +34,10 @@ pub(super) struct HealthMonitor {
     shared_pauses_until_ms: i64,
     /// The leader for which this server waits in vain, or did until its last role ended.
     waits_for: Option<ServerId>,
+    /// Since when this server asks the other voters whether its role should end.
+    asking_since_ms: Option<i64>,
+    /// Until when the links of this server are taken to be coming back.
+    cut_off_until_ms: i64,
     given_way_until_ms: Option<i64>,
     /// What the other voters were last told.
     announced: Health,
@@ -48,6 +52,8 @@ impl HealthMonitor {
             pauses: Pauses::new(limits.heartbeat_timeout_ms),
             shared_pauses_until_ms: i64::MIN,
             waits_for: None,
+            asking_since_ms: None,
+            cut_off_until_ms: i64::MIN,
             given_way_until_ms: None,
             announced: Health::default(),
             next_transfer_ms: i64::MIN,
@@ -107,8 +113,26 @@ impl Member {
 
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
-        // A complaint is repeated five times in that time.
-        rules::is_deserted(&voters, leader, self.settings.limits.heartbeat_timeout_ms / 2)
+        let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
+        rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off)
+    }
+
+    /// How long a report about health counts. A question is repeated five times in that time.
+    fn answer_ms(&self) -> i64 {
+        self.settings.limits.heartbeat_timeout_ms / 2
+    }
+
+    /// A server that no quorum answers is cut off itself. TCP doubles its pauses, so one of its links
+    /// may stay silent for as long again after another has come back.
+    fn note_silence(&mut self, now_ms: i64, history: &dyn History) {
+        let asked_ms = now_ms - *self.health.asking_since_ms.get_or_insert(now_ms);
+        let own = self.own_report(now_ms, history);
+        let voters = self.reports.voters(&self.quorums, self.me, &own);
+        let is_answered = voters.is_quorum(|report| now_ms - report.at_ms <= self.answer_ms());
+        if asked_ms >= self.answer_ms() && !is_answered {
+            let silent_ms = asked_ms + self.settings.limits.heartbeat_timeout_ms;
+            self.health.cut_off_until_ms = now_ms + silent_ms;
+        }
     }
 
     /// The other voters that have lately given way.
@@ -141,7 +165,10 @@ impl Member {
             Role::Draining | Role::Looking => false,
         };
         if depends_on_others {
+            self.note_silence(now_ms, history);
             self.send_status_to_voters(true, history);
+        } else {
+            self.health.asking_since_ms = None;
         }
     }
 
@@ -198,6 +225,8 @@ impl Member {
 
     /// A role has begun.
     pub(super) fn withdraw_complaint(&mut self, history: &dyn History) {
+        self.health.asking_since_ms = None;
+        self.health.cut_off_until_ms = i64::MIN;
         self.health.waits_for = None;
         self.announce_change(history);
     }

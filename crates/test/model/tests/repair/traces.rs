@@ -75,12 +75,13 @@ fn servers_of_two_ensembles_do_not_answer_each_other_without_end() {
 }
 
 #[test]
-fn an_empty_server_does_not_choose_between_the_data_of_two_ensembles() {
+fn a_server_without_nodes_stays_with_its_ensemble_beside_a_wrong_volume() {
     let fault = Inject(1, Foreign(1));
     let trace = [WriteOnlyTo(2), fault, Start(1), Disconnect(1), Start(2), Reconnect(1)];
     let world = replay(World::unused(), &trace);
-    assert_eq!(served(&world), []);
-    assert_eq!([1, 2].map(|id| world.ensemble.running[&id].disk.files.values()), [0b10, 0b1]);
+    // The write was not acknowledged, and a later leader has not had it.
+    assert_eq!(served(&world), [(2, 0), (3, 0)]);
+    assert_eq!(world.ensemble.running[&1].disk.files.values(), 0b10);
 }
 
 #[test]

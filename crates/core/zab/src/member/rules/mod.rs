@@ -43,11 +43,14 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
     let reaches_quorum = voters.is_quorum(has_answered);
     let reaches_any = voters.others().any(|(_, other)| has_answered(other));
     match own.integrity() {
-        // Java would take the restored history for the newest, so a quorum has to be with it first.
+        // Java would take the restored history for the newest, so all have to answer first, or a
+        // quorum that is sure to be with it.
         Integrity::New if own.is_restored() => {
             let is_opposed = voters.others().any(|(_, other)| predates_restore(other, own));
-            let is_with_it = |report: &Report| has_answered(report) && !is_foreign(report, own);
-            if is_opposed || !voters.is_quorum(is_with_it) {
+            let is_with_it = |report: &Report| {
+                has_answered(report) && report.integrity().may_vote() && !is_foreign(report, own)
+            };
+            if is_opposed || !(voters.is_quorum(is_with_it) || voters.absent().is_empty()) {
                 Stance::StandBack
             } else {
                 Stance::Stand
@@ -119,8 +122,14 @@ pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
 }
 
 /// Whether a quorum waits for `leader` in vain, so that it can elect a successor. Reports count for
-/// `max_age_ms`.
-pub(super) fn is_deserted(voters: &Voters<'_>, leader: ServerId, max_age_ms: i64) -> bool {
+/// `max_age_ms`. A server that `was_cut_off` itself counts only voters that have left the leader: the
+/// others may wait for a link that is about to come back.
+pub(super) fn is_deserted(
+    voters: &Voters<'_>,
+    leader: ServerId,
+    max_age_ms: i64,
+    was_cut_off: bool,
+) -> bool {
     let waits = |report: &Report| {
         // A voter that has found nobody better votes for that leader again.
         let votes_for_it = report.state == ServerState::Looking
@@ -134,9 +143,12 @@ pub(super) fn is_deserted(voters: &Voters<'_>, leader: ServerId, max_age_ms: i64
                 || report.vote.is_some_and(|(followed, _)| followed != leader))
     };
     let waits_here = voters.own.state != ServerState::Looking && waits(voters.own);
+    let counts = |report: &Report| {
+        !was_cut_off || report.state == ServerState::Looking || std::ptr::eq(report, voters.own)
+    };
     voters.is_quorum(|report| {
         voters.own.at_ms - report.at_ms <= max_age_ms
-            && (waits(report) || (waits_here && is_elsewhere(report)))
+            && (waits(report) && counts(report) || (waits_here && is_elsewhere(report)))
     })
 }
 

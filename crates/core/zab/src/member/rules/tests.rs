@@ -198,7 +198,14 @@ fn restored_data_never_stands_against_a_java_voter_with_data() {
     let beside =
         |other| with_voters([Kind::Restored, other, Kind::Absent], |it| stance(it, search(true)));
     assert_eq!([Kind::Absent, Kind::EmptyJava].map(beside), [Stance::StandBack, Stance::Stand]);
-    assert_eq!(beside(Kind::Sure(1)), Stance::StandBack, "the absent voter may be Java");
+    for other in [Kind::Sure(1), Kind::Damaged(1)] {
+        let mut all = [(1, Kind::Restored), (2, other), (3, Kind::Absent)]
+            .map(|(id, kind)| report(ServerId(id), kind));
+        let status = all[1].as_mut().unwrap().status.as_mut().unwrap();
+        status.ensemble.take_if(|_| other == Kind::Damaged(1));
+        let found = with_reports(all, |it| stance(it, search(true)));
+        assert_eq!(found, Stance::StandBack, "the absent voter may be Java");
+    }
 }
 
 #[test]
@@ -268,9 +275,12 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
         {
             let own = voter(ServerState::Following, waits_here, 1000);
             let other = voter(state, waits_there, if is_old { 299 } else { 300 });
-            let found = with_reports([own, other, None], |voters| is_deserted(voters, leader, 700));
+            let [found, if_cut_off] = with_reports([own, other, None], |voters| {
+                [false, true].map(|was_cut_off| is_deserted(voters, leader, 700, was_cut_off))
+            });
             let expected = waits_here && !is_old && (waits_there || state == ServerState::Looking);
             assert_eq!(found, expected, "{state:?} {waits_here} {waits_there} {is_old}");
+            assert_eq!(if_cut_off, expected && state == ServerState::Looking);
         }
     }
 }
