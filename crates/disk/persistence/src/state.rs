@@ -108,8 +108,9 @@ impl StateStore {
         if is_short || is_replaced {
             warn!(
                 "The data in {} was copied or restored, or its log has lost its end. Its history ends \
-                 at {last}; anything that was written later is not in it",
-                self.dirs.snap_dir().display()
+                 at {last}; anything that was written later is not in it. It had reached at least {}",
+                self.dirs.snap_dir().display(),
+                old.durable.max(last)
             );
         }
         let current = match as_in_java {

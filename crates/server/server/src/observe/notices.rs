@@ -327,7 +327,11 @@ fn waiting_text(
         reasons.push(format!("{} have data of different ensembles", list(foreign)));
     }
     let reasons = reasons.join("; ");
-    let next_step = if absent.is_empty() {
+    let is_replaced = |(_, integrity): &(_, Integrity)| integrity.awaited().is_some();
+    let next_step = if abstaining.iter().all(is_replaced) {
+        "If the ensemble was recovered with this server, start the recovered one. Otherwise `oxkeeper \
+             member recover` tells how this server joins it"
+    } else if absent.is_empty() {
         "All voters are present, but the best history cannot be used as it is. `oxkeeper \
              member recover` shows how far each goes, and continues from the one that you choose"
     } else {

@@ -18,9 +18,10 @@ use zab::Epoch;
 pub use self::plan::{Plan, Refusal, Source};
 pub use self::survivor::Survivor;
 use crate::ensemble::Topology;
+use crate::epoch_clock;
 use crate::pipeline::recovery;
+use crate::settings;
 use crate::start::StartError;
-use crate::{epoch_clock, settings};
 
 /// What it takes to let a stopped server continue with its remaining history. The server cannot start
 /// while this exists.

@@ -19,6 +19,7 @@ use super::mixed::{assert_equal, has_java, start_led_by_second};
 pub const A: MyId = 2;
 pub const B: MyId = 1;
 pub const C: MyId = 3;
+pub const STAYS_OUT: &str = "This server stays out of another ensemble";
 const WRITES: usize = 100;
 
 pub fn three() -> EnsembleOptions {
@@ -166,7 +167,7 @@ fn a_zeroed_end_of_the_log_costs_no_write() {
     let mut ensemble = with_lagging_c(&three());
     zero_last_page(&newest_log(&ensemble, B));
     assert_they_wait_for_a(&mut ensemble);
-    assert_repaired(&ensemble, B, "the history ends at");
+    assert!(ensemble.output(B).contains("its log has lost its end"));
 }
 
 #[test]
@@ -175,7 +176,7 @@ fn an_empty_volume_of_logs_costs_no_write() {
     let mut ensemble = with_lagging_c(&three().config_of(B, "dataLogDir", logs.path().display()));
     fs::remove_dir_all(logs.path().join("version-2")).unwrap();
     assert_they_wait_for_a(&mut ensemble);
-    assert_repaired(&ensemble, B, "is the volume of dataLogDir mounted?");
+    assert!(ensemble.output(B).contains("its log has lost its end"));
 }
 
 #[test]
@@ -302,9 +303,17 @@ fn the_directory_of_another_ensemble_does_not_win() {
     let mut ensemble = with_lagging_c(&three());
     fs::remove_dir_all(version_2(&ensemble, B)).unwrap();
     fs::rename(version_2(&other, B), version_2(&ensemble, B)).unwrap();
-    assert_they_wait_for_a(&mut ensemble);
-    assert_repaired(&ensemble, B, "but a quorum of servers is ensemble");
-    assert_eq!(ensemble.client(B).unwrap().exists("/foreign", false).unwrap(), None);
+    for id in [B, C] {
+        ensemble.start(id).unwrap();
+    }
+    wait_for_line(&ensemble, B, STAYS_OUT);
+    assert_eq!([B, C].map(|id| ensemble.mode(id)), [None, None]);
+    ensemble.start(A).unwrap();
+    ensemble.wait_until("the two serve", |all| all.mode(A).and(all.mode(C)).is_some()).unwrap();
+    assert_eq!(ensemble.mode(B), None);
+    assert!(!version_2(&ensemble, B).join("set-aside").exists());
+    ensemble.stop(B).unwrap();
+    assert_has(&mut ensemble, "/acknowledged");
 }
 
 #[test]
@@ -334,6 +343,7 @@ fn one_command_accepts_the_loss_and_no_commit_goes_without_a_copy() {
     zero_last_page(&newest_log(&ensemble, B));
     ensemble.start(B).unwrap();
     ensemble.start(C).unwrap();
+    wait_for_line(&ensemble, B, "It had reached at least");
     wait_for_line(&ensemble, B, "oxkeeper accept-data-loss");
     let config = tempfile::NamedTempFile::new().unwrap();
     fs::copy(ensemble.config_path(B).unwrap(), &config).unwrap();
@@ -352,7 +362,7 @@ fn one_command_accepts_the_loss_and_no_commit_goes_without_a_copy() {
     assert!(String::from_utf8_lossy(&accept().stderr).contains("is in use by another server"));
     ensemble.stop(B).unwrap();
     let accepted = accept();
-    assert!(String::from_utf8_lossy(&accepted.stdout).contains("It had reached"), "{accepted:?}");
+    assert!(String::from_utf8_lossy(&accepted.stdout).contains("lost its end"), "{accepted:?}");
     ensemble.start(B).unwrap();
     assert_has(&mut ensemble, "/before");
     ensemble.start(A).unwrap();

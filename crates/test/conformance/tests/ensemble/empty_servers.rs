@@ -66,7 +66,7 @@ fn a_standalone_server_that_joins_after_the_first_write_keeps_a_copy() {
     }
 }
 
-/// Also if the two empty ones have elected a leader before it comes.
+/// If the two empty ones have elected a leader before it comes, it stays out until the next election.
 #[test]
 fn one_server_grows_to_three() {
     for (comes_late, has_session) in [(false, false), (true, false), (true, true)] {
@@ -80,6 +80,11 @@ fn one_server_grows_to_three() {
         if has_session {
             ensemble.client(A).unwrap().close_session().unwrap();
             ensemble.wait_until_equal().unwrap();
+        }
+        if comes_late {
+            ensemble.start(B).unwrap();
+            wait_for_line(&ensemble, B, super::damage::STAYS_OUT);
+            ensemble.stop(ensemble.leader().unwrap()).unwrap();
         }
         ensemble.start_all().unwrap();
         ensemble.wait_until("the data leads", |all| all.leader() == Some(B)).unwrap();

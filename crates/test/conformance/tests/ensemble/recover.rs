@@ -169,7 +169,7 @@ fn a_damaged_last_survivor_keeps_what_is_readable() {
     write(&ensemble, B, "/cut");
     stop_all(&mut ensemble);
     zero_last_page(&newest_log(&ensemble, B));
-    recover(&ensemble, B, "--yes", 0, "after the last readable transaction");
+    recover(&ensemble, B, "--yes", 0, "may have lost writes (this server)");
     ensemble.start(B).unwrap();
     assert_has(&mut ensemble, "/before");
 }

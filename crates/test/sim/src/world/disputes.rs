@@ -38,6 +38,10 @@ impl World {
         if !self.ids().into_iter().any(serves_right) {
             return Err("no server serves the right tree");
         }
+        // Java compares its tree with no other.
+        if self.diverged.iter().all(|id| self.is_like_java(*id)) {
+            return Ok(());
+        }
         if self.quorums.is_quorum(|id| {
             serves_right(id)
                 && !self.is_like_java(id)
