@@ -169,6 +169,10 @@ impl Member {
             self.send_status_to_voters(true, history);
         } else {
             self.health.asking_since_ms = None;
+            // A leader may still get complaints that were sent while the links were down.
+            if self.learner().is_some() {
+                self.health.cut_off_until_ms = i64::MIN;
+            }
         }
     }
 
