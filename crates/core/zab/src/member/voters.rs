@@ -74,7 +74,10 @@ impl Report {
     /// Whether the voter has ever had a node or may have, or an operator has chosen its history.
     pub(super) fn has_data(&self) -> bool {
         let is_unused = self.status.as_ref().is_some_and(|status| status.is_unused);
+        // Java with a role repeats the vote of its election, however much it has written since.
+        let is_java_with_role = self.status.is_none() && self.state != ServerState::Looking;
         (self.history_end().zxid > Zxid::ZERO && !is_unused)
+            || is_java_with_role
             || Recovery::of(self.ensemble()).is_some()
     }
 

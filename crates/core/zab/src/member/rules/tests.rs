@@ -209,6 +209,16 @@ fn restored_data_never_stands_against_a_java_voter_with_data() {
 }
 
 #[test]
+fn restored_data_stays_out_of_a_java_ensemble_that_was_empty_at_its_election() {
+    let java =
+        Report { state: ServerState::Leading, ..report(ServerId(2), Kind::EmptyJava).unwrap() };
+    with_reports([report(ServerId(1), Kind::Restored), Some(java), None], |voters| {
+        assert_eq!(stance(voters, search(true)), Stance::StandBack);
+        assert!(matches!(wait_reason(voters, false), Some(Notice::StaysOut { .. })));
+    });
+}
+
+#[test]
 fn only_a_server_without_nodes_gives_up_its_vote_and_only_beside_history() {
     use Kind::{Absent, Empty, EmptyJava, NeverUsed, OtherEnsemble, Restored, Standalone};
     for_each_table(|kinds, voters| {
