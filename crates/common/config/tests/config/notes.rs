@@ -34,6 +34,17 @@ fn an_unknown_zookeeper_property_is_reported() {
 }
 
 #[test]
+fn a_word_in_the_flags_that_is_no_option_is_refused() {
+    let refusal = |flags| {
+        let properties = config::SystemProperties::new(Some(flags), None, []);
+        properties.unreadable_options().map(|(_, reason)| reason.to_owned())
+    };
+    let reason = refusal("-Xmx1g cat: /etc/flags: No such file or directory").unwrap();
+    assert!(reason.starts_with("the word \"cat:\" is no option"), "{reason}");
+    assert_eq!(refusal("-cp a:b --add-opens x/y=z -Da=\"b c\" \"\""), None);
+}
+
+#[test]
 fn a_misplaced_setting_is_reported_with_its_right_place() {
     assert_eq!(
         notes("jute.maxbuffer=99", &[]),
