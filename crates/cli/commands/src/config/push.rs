@@ -152,37 +152,30 @@ impl Args {
         let new = || files.keys().filter(|path| !self.private && !tree.contains_key(*path));
         let parents: BTreeSet<_> = new().filter_map(|path| parent(path)).collect();
         let existing = parents.into_iter().filter(|parent| tree.contains_key(*parent));
-        let mut protected = Acls::new();
+        let mut above = Acls::new();
         for (parent, reply) in Vec::from_iter(existing.map(|parent| (parent, client.acl(parent)))) {
             let acl = match reply.await {
                 // The transaction fails for that too, and the push starts over.
                 Err(error) if error.code() == ErrorCode::NoNode => continue,
                 reply => reply?.0,
             };
-            protected.extend(inherited(acl).map(|acl| (parent, acl)));
+            above.insert(parent, acl);
         }
         if let Some(root) = new().find(|path| **path == self.path) {
-            protected.extend(inherited_from_above(client, root).await?.map(|acl| (&**root, acl)));
+            above.extend(acl_of_nearest_ancestor(client, root).await?.map(|acl| (&**root, acl)));
         }
-        let names_pusher = |entry: &&Acl| entry.id.scheme() == "auth";
-        if protected.values().any(|acl| acl.entries().iter().any(|entry| names_pusher(&entry))) {
+        above.retain(|_, acl| !is_open(acl));
+        let has_hidden = above.values().any(|acl| acl.entries().iter().any(is_masked));
+        if has_hidden {
             output.note(
                 "the new znodes do not inherit the digest entries of their parent's ACL, which only \
                  its administrators can read. Push as one of those to keep them",
             );
-            // The server refuses such an entry from a session without a login. That refusal is right
-            // where nobody else could change the znode afterwards.
-            if client.who_am_i().await.is_ok_and(|ids| ids.iter().all(|id| id.scheme() == "ip")) {
-                for acl in protected.values_mut() {
-                    let others = acl.entries().iter().filter(|entry| !names_pusher(entry));
-                    let granted = others.clone().fold(0, |all, entry| all | entry.perms);
-                    let changes = perms::WRITE | perms::DELETE;
-                    if granted & perms::ADMIN != 0 || granted & changes == changes {
-                        *acl = Vec::from_iter(others.cloned()).into();
-                    }
-                }
-            }
         }
+        let is_anonymous = has_hidden
+            && client.who_am_i().await.is_ok_and(|ids| ids.iter().all(|id| id.scheme() == "ip"));
+        let mut protected: Acls<'a> =
+            above.into_iter().map(|(path, acl)| (path, inherited(acl, is_anonymous))).collect();
         // Sorted by path, a parent precedes its children.
         for path in new() {
             if let Some(acl) = parent(path).and_then(|parent| protected.get(parent)).cloned() {
@@ -313,30 +306,41 @@ impl Args {
     }
 }
 
-/// The ACL of a new child of a znode with `acl`; `None` if the child is open. The pushing identity
-/// takes the place of hidden digests.
-fn inherited(acl: AclList) -> Option<AclList> {
+/// Where everybody may read and create, a push needs no identity that an ACL could name.
+fn is_open(acl: &AclList) -> bool {
     let public = acl.entries().iter().filter(|entry| entry.id.scheme() == "world");
-    let public_perms = public.fold(0, |all, entry| all | entry.perms);
-    // Where everybody may read and create, a push needs no identity that an ACL could name.
-    if is_world_readable(&acl) && public_perms & perms::CREATE != 0 {
-        return None;
-    }
-    if !acl.entries().iter().any(is_masked) {
-        return Some(acl);
-    }
-    let visible = acl.entries().iter().filter(|entry| !is_masked(entry));
-    Some(Vec::from_iter(visible.chain(creator_only().entries()).cloned()).into())
+    is_world_readable(acl) && public.fold(0, |all, entry| all | entry.perms) & perms::CREATE != 0
 }
 
-/// What the new znode `path` inherits from its nearest ancestor that exists.
-async fn inherited_from_above(client: &Client, path: &str) -> Result<Option<AclList>, Failure> {
+/// The ACL of a new child of a protected znode with `acl`. The pushing identity takes the place of
+/// hidden digests.
+fn inherited(acl: AclList, is_anonymous: bool) -> AclList {
+    if !acl.entries().iter().any(is_masked) {
+        return acl;
+    }
+    let mut entries = Vec::from_iter(acl.entries().iter().filter(|it| !is_masked(it)).cloned());
+    let granted = entries.iter().fold(0, |all, entry| all | entry.perms);
+    let changes = perms::WRITE | perms::DELETE;
+    let can_be_changed = granted & perms::ADMIN != 0 || granted & changes == changes;
+    // The server refuses the pusher's entry from a session without a login. That refusal is right
+    // where nobody else could change the znode afterwards.
+    if !(is_anonymous && can_be_changed) {
+        entries.extend_from_slice(creator_only().entries());
+    }
+    entries.into()
+}
+
+/// The ACL of the nearest ancestor of `path` that exists.
+async fn acl_of_nearest_ancestor(client: &Client, path: &str) -> Result<Option<AclList>, Failure> {
     for ancestor in std::iter::successors(parent(path), |path| parent(path)) {
         match client.acl(ancestor).await {
-            Ok((acl, _)) => return Ok(inherited(acl)),
+            Ok((acl, _)) => return Ok(Some(acl)),
             Err(error) if error.code() == ErrorCode::NoNode => {}
-            // The ancestor is protected even from this client.
-            Err(error) if error.code() == ErrorCode::NoAuth => return Ok(Some(creator_only())),
+            // The whole ACL is hidden from this client.
+            Err(error) if error.code() == ErrorCode::NoAuth => {
+                let masked = Acl { perms: perms::ALL, id: Id::new("digest", ":x") };
+                return Ok(Some(vec![masked].into()));
+            }
             Err(error) => return Err(error.into()),
         }
     }
