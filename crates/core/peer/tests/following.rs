@@ -264,6 +264,36 @@ fn a_sync_is_answered_before_the_write_behind_it() {
     assert_eq!(follower.replies, [(1, ErrorCode::Ok), (2, ErrorCode::Ok)]);
 }
 
+#[test]
+fn a_sync_goes_to_the_leader_only_after_the_record_of_its_reconnect() {
+    let mut follower = Follower::serving(Settings::default());
+    follower.connect();
+    let session = follower.session;
+    follower.round([Input::Closed { conn: CONN, last_seen_ms: 0 }]);
+    follower.dial_as(CONN, session);
+    let moved = Txn::Error { code: ErrorCode::SessionMoved.code() };
+    follower.hear([
+        proposal(session, proto::xid::SESSION_MOVE, 2, moved),
+        FromLeader::Revalidate { session, valid: true, record: Some(Zxid::new(1, 2)) },
+    ]);
+    follower.to_leader.clear();
+    let forwarded = |follower: &Follower| -> Vec<i32> {
+        let xid = |message: &FromLearner| match message {
+            FromLearner::Request(request) => Some(request.cxid()),
+            _ => None,
+        };
+        follower.to_leader.iter().filter_map(xid).collect()
+    };
+
+    let mut path = Vec::new();
+    path.put_string(Some("/"));
+    follower.send(&[(1, OpCode::Create, create("/a")), (2, OpCode::Sync, path)]);
+    follower.send(&[(3, OpCode::Create, create("/b"))]);
+    assert_eq!(forwarded(&follower), [1]);
+    follower.hear([commit(2)]);
+    assert_eq!(forwarded(&follower), [1, 2, 3]);
+}
+
 /// With `enableEagerACLCheck` the leader receives only what its follower's tree does not forbid.
 #[test]
 fn the_eager_acl_check_refuses_without_the_leader() {

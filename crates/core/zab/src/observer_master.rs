@@ -185,7 +185,7 @@ impl ObserverMaster {
             | Input::HandOver(_)
             | Input::Durable(_)
             | Input::Propose { .. }
-            | Input::Sync(_)
+            | Input::Sync { .. }
             | Input::ReadBarrier
             | Input::VoterLooking { .. }
             | Input::Oracle { .. }
@@ -214,6 +214,19 @@ impl ObserverMaster {
             self.observers_where(|known| known.is_joining() || known.stage == Stage::Serving)
         {
             self.send_packet(observer, FromLeader::Ping { zxid });
+        }
+    }
+
+    /// Tells the observers that want heartbeats whether this server is in contact with a quorum, so that
+    /// they close their clients in time if it is not.
+    pub(crate) fn heartbeat(&mut self, is_in_contact: bool) {
+        let listens = |observer: &Observer| {
+            observer.stage == Stage::Serving
+                && observer.extension.is_some_and(|it| it.heartbeat_timeout_ms > 0)
+        };
+        for observer in self.observers_where(listens) {
+            let packet = if is_in_contact { FromLeader::Heartbeat } else { FromLeader::Unheard };
+            self.send_packet(observer, packet);
         }
     }
 
@@ -265,6 +278,8 @@ impl ObserverMaster {
             }
             // The answer to UPTODATE.
             (Stage::Serving, FromLearner::Ack { zxid }) if zxid == self.epoch.start() => {}
+            // An observer has no vote, so nothing depends on its silence.
+            (_, FromLearner::Heartbeat) => {}
             (Stage::Serving, FromLearner::Ping { touched, .. }) => {
                 self.emit(Output::Touched(observer, touched));
             }
@@ -306,7 +321,7 @@ impl ObserverMaster {
         let epoch = self.epoch;
         let protocol_version = PROTOCOL_VERSION;
         let extension = info.extension.map(|theirs| Extension {
-            heartbeat_timeout_ms: 0,
+            heartbeat_timeout_ms: self.limits.heartbeat_timeout_ms,
             ensemble: None,
             supports_transfer: false,
             // This server can make a barrier under any leader.

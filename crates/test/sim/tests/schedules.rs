@@ -173,6 +173,7 @@ schedules! {
     keep_killed
     keep_minority
     keep_minority_with_leader
+    keep_minority_with_master
     keep_move_lost
     keep_move_uncommitted
     keep_moved
@@ -223,6 +224,7 @@ schedules! {
     session_closed_by_operator
     slow_disk
     sync_before_early_commit
+    sync_beside_reconnect
     sync_holds_no_write
     transfer_keeps_clients
     transfer_leaving

@@ -12,10 +12,36 @@
 //! Invariant: a connection outlives its leader only if the next leader's history has its record, and
 //! no later one of the session. So at most one connection of a session is kept.
 
+use std::collections::BTreeMap;
+
 use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, xid};
 use zab::wire::ForwardedRequest;
 
 use crate::write::submission::{Prepared, Submission};
+use crate::{ConnId, Forwarded, RequestBatch};
+
+/// Syncs that wait for the record of their session's reconnect, and the requests behind them. A
+/// leader answers syncs in order, so there they would hold back those of other sessions.
+#[derive(Debug, Default)]
+pub(crate) struct EarlySyncs(BTreeMap<ConnId, RequestBatch>);
+
+impl EarlySyncs {
+    pub(crate) fn holds(&self, conn: ConnId) -> bool {
+        self.0.contains_key(&conn)
+    }
+
+    pub(crate) fn hold(&mut self, request: Forwarded, body: &[u8]) {
+        self.0.entry(request.conn).or_default().push(request, body);
+    }
+
+    pub(crate) fn connections(&self) -> impl Iterator<Item = ConnId> {
+        self.0.keys().copied()
+    }
+
+    pub(crate) fn take(&mut self, conn: ConnId) -> RequestBatch {
+        self.0.remove(&conn).unwrap_or_default()
+    }
+}
 
 /// The record with which a leader logs a reconnect of `session`.
 pub(crate) fn move_record(session: SessionId) -> Submission<'static> {

@@ -18,6 +18,7 @@ use super::{Authority, Ensemble, Peer};
 use crate::ensemble::Role;
 use crate::ensemble::kept_clients::{AfterRole, Overdue, Pause, RoleEnd};
 use crate::ensemble::leading::EarlyRequest;
+use crate::ensemble::session_moves::EarlySyncs;
 use crate::ensemble::session_queues::{Asked, SessionQueues, Waiting};
 use crate::sessions::reconnects::Reconnects;
 use crate::write::outstanding::Outstanding;
@@ -184,6 +185,7 @@ impl Peer {
     fn close_all_clients(&mut self, reason: NotKept) {
         let ensemble = self.ensemble_mut();
         ensemble.queues = SessionQueues::default();
+        ensemble.early_syncs = EarlySyncs::default();
         ensemble.reconfigurations.fail_among(&ensemble.kept.take_held());
         self.report_not_kept(self.sessions.connections().count(), reason);
         self.outbox.forget_plans();
@@ -353,7 +355,7 @@ impl Peer {
 
 impl Ensemble {
     /// Whether the inputs of clients have to wait for the next leader.
-    fn holds_clients(&self) -> bool {
+    pub(super) fn holds_clients(&self) -> bool {
         self.kept.is_holding() || self.member.is_transferring()
     }
 

@@ -38,6 +38,7 @@ use crate::ensemble::leading::Leading;
 use crate::ensemble::learning::Learning;
 use crate::ensemble::read_only::ReadOnly;
 use crate::ensemble::reconfigure::Reconfigurations;
+use crate::ensemble::session_moves::EarlySyncs;
 use crate::ensemble::session_queues::SessionQueues;
 use crate::output::outbox::Outbox;
 use crate::read::linearizable::{ReadBarriers, Waiter};
@@ -99,6 +100,7 @@ struct Ensemble {
     queues: SessionQueues,
     reconnects: Reconnects,
     kept: KeptClients,
+    early_syncs: EarlySyncs,
     reconfigurations: Reconfigurations,
     /// The outputs that precede all others, in order.
     outputs: VecDeque<Output>,
@@ -210,6 +212,7 @@ impl Peer {
         self.run_timers(tree);
         self.drain_member_outputs(tree);
         self.advance_leader_change(tree);
+        self.release_early_syncs(tree);
         self.advance_read_barriers(tree);
         self.verify_tree(tree);
         self.checkpoints.update(now.monotonic_ms, self.committed_upto());
@@ -234,6 +237,7 @@ impl Peer {
             self.notices.push(notice);
         }
         self.advance_leader_change(tree);
+        self.release_early_syncs(tree);
         self.advance_read_barriers(tree);
     }
 
@@ -521,6 +525,7 @@ impl Ensemble {
             queues: SessionQueues::default(),
             reconnects: Reconnects::default(),
             kept: KeptClients::new(settings.member.limits),
+            early_syncs: EarlySyncs::default(),
             reconfigurations: Reconfigurations::default(),
             outputs: VecDeque::new(),
         }

@@ -30,14 +30,16 @@ use crate::write::memory_budget::MemoryGrowth;
 use crate::write::pending::{Origin, Pending};
 use crate::write::prep::Prep;
 use crate::write::submission::{Prepared, Submission};
-use crate::{Forwarded, Output, Reconfigure, RequestBatch};
+use crate::{ConnId, Forwarded, Output, Reconfigure, RequestBatch};
 
 impl Peer {
     pub(super) fn client_requests(&mut self, batch: RequestBatch, tree: &DataTree) {
         assert!(self.paused_epoch().is_none(), "requests are held between two roles");
         for request in batch.items {
             let body = &batch.bytes[request.body.clone()];
-            self.client_request(request, body, tree);
+            if !self.hold_early_sync(&request, body) {
+                self.client_request(request, body, tree);
+            }
         }
     }
 
@@ -57,6 +59,40 @@ impl Peer {
             // The connection is being closed with all others.
             Authority::Nobody => {}
         }
+    }
+
+    /// Holds a sync that comes before the record of its session's reconnect is committed, and the
+    /// connection's requests behind it. Returns whether it has.
+    fn hold_early_sync(&mut self, request: &Forwarded, body: &[u8]) -> bool {
+        let is_early = request.op == OpCode::Sync && self.awaits_move_record(request.conn);
+        let Some(ensemble) = &mut self.ensemble else { return false };
+        let is_held = is_early || ensemble.early_syncs.holds(request.conn);
+        if is_held {
+            ensemble.early_syncs.hold(request.clone(), body);
+        }
+        is_held
+    }
+
+    fn awaits_move_record(&self, conn: ConnId) -> bool {
+        let connected_at = self.sessions.of(conn).and_then(|it| self.sessions.connected_at(it));
+        connected_at.is_some_and(|zxid| zxid > self.committed_upto())
+    }
+
+    /// Submits the held requests whose reconnect is committed, or whose connection has ended.
+    pub(super) fn release_early_syncs(&mut self, tree: &DataTree) {
+        let Some(ensemble) = self.ensemble.as_deref().filter(|it| !it.holds_clients()) else {
+            return;
+        };
+        let connections = ensemble.early_syncs.connections();
+        let due: Vec<ConnId> = connections.filter(|it| !self.awaits_move_record(*it)).collect();
+        if due.is_empty() {
+            return;
+        }
+        for conn in due {
+            let batch = self.ensemble_mut().early_syncs.take(conn);
+            self.client_requests(batch, tree);
+        }
+        self.drain_member_outputs(tree);
     }
 
     /// Closes or upgrades a local session if the request calls for that. Returns whether the request
@@ -313,7 +349,12 @@ impl Peer {
     /// Queues a sync of one of the leader's own clients, and asks a quorum to confirm it.
     fn start_sync(&mut self, request: &Forwarded, body: &[u8]) {
         self.pipeline.push(Pending::Sync { origin: Origin::of(request), body: body.into() });
-        self.feed(member::Input::Leader(leader::Input::Sync(None)));
+        self.confirm_sync(None, request.session);
+    }
+
+    fn confirm_sync(&mut self, asker: Option<LearnerId>, session: SessionId) {
+        let after = self.pipeline.last_needed_by(session);
+        self.feed(member::Input::Leader(leader::Input::Sync { asker, after }));
     }
 
     /// Handles a request forwarded by a learner.
@@ -327,7 +368,7 @@ impl Peer {
         if !leading.is_serving() {
             leading.hold_until_serving(learner, EarlyRequest::Forwarded(request));
         } else if request.op() == OpCode::Sync.code() {
-            self.feed(member::Input::Leader(leader::Input::Sync(Some(learner))));
+            self.confirm_sync(Some(learner), request.session());
         } else {
             self.order(learner, &request, tree);
         }

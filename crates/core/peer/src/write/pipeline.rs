@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 
 use proto::{SessionId, TxnRecord, Zxid};
 
+use crate::ensemble::session_moves::is_move;
 use crate::write::pending::Pending;
 
 /// Everything that waits, in the order in which it will be applied and answered.
@@ -17,8 +18,21 @@ pub(crate) struct Pipeline {
 }
 
 impl Pipeline {
+    /// Queues an item. An answer passes the records of reconnects at the end, which change no data.
     pub(crate) fn push(&mut self, pending: Pending) {
-        self.queue.push_back(pending);
+        if pending.record().is_some() {
+            return self.queue.push_back(pending);
+        }
+        let before = self.queue.iter().rposition(|it| !it.record().is_some_and(is_move));
+        self.queue.insert(before.map_or(0, |at| at + 1), pending);
+    }
+
+    /// The last waiting transaction that a sync of `session` has to see: any but the reconnect of
+    /// another session.
+    pub(crate) fn last_needed_by(&self, session: SessionId) -> Zxid {
+        let mut records = self.queue.iter().rev().filter_map(Pending::record);
+        let needed = records.find(|record| !is_move(record) || record.header.client_id == session);
+        needed.map_or(Zxid::ZERO, |record| record.header.zxid)
     }
 
     /// Queues an answer of a read-only server ahead of the transactions, which wait for a leader.

@@ -1,7 +1,7 @@
 //! Broadcast: proposals, acks, commits, and syncs that a quorum confirms.
 //!
-//! Invariant: a sync is answered after the commits of all earlier proposals, and before that of any
-//! later one. A Java learner matches the answers to all its clients by that order alone. No proposal
+//! Invariant: a sync is answered after the commits that it has to see, and before that of any
+//! later proposal. A Java learner matches the answers to all its clients by that order alone. No proposal
 //! waits for a sync, and no commit does: a quorum for a later proposal confirms the sync too.
 
 use proto::{ServerId, Zxid, planted};
@@ -103,7 +103,7 @@ impl Leader {
         let observers = self.learners(|peer| is_alive(peer) && !peer.is_follower());
         while let Some(txn) = self.outstanding.pop_front_if(|txn| txn.zxid <= reached) {
             assert!(self.committed < txn.zxid, "proposals commit in zxid order");
-            while let Some(sync) = self.barriers.pop_front_if(|sync| sync.upto < txn.zxid) {
+            while let Some(sync) = self.barriers.pop_front_if(|sync| sync.proposed < txn.zxid) {
                 self.answer_sync(sync);
             }
             self.committed = txn.zxid;
@@ -113,7 +113,7 @@ impl Leader {
                 return self.try_commit(now_ms);
             }
             let is_last = self.outstanding.front().is_none_or(|next| next.zxid > reached)
-                || self.barriers.front().is_some_and(|sync| sync.upto == txn.zxid);
+                || self.barriers.front().is_some_and(|sync| sync.proposed == txn.zxid);
             for follower in followers.iter().chain(cumulative.iter().filter(|_| is_last)) {
                 self.send_packet(*follower, FromLeader::Commit { zxid: txn.zxid });
             }
@@ -134,9 +134,9 @@ impl Leader {
         }
     }
 
-    /// A sync waits for what was proposed before it and for a quorum that answers a PING sent
+    /// A sync waits for the commit of `after` and for a quorum that answers a PING sent
     /// after it: a deposed leader cannot answer (ZOOKEEPER-1675).
-    pub(super) fn sync(&mut self, asker: Option<LearnerId>) {
+    pub(super) fn sync(&mut self, asker: Option<LearnerId>, after: Zxid) {
         if self.phase != Phase::Broadcasting {
             return;
         }
@@ -147,8 +147,8 @@ impl Leader {
                 pongs.insert(learner, peer.pings);
             }
         }
-        let upto = self.outstanding.back().map_or(self.committed, |txn| txn.zxid);
-        self.barriers.push_back(Barrier { asker, upto, pongs });
+        let proposed = self.outstanding.back().map_or(self.committed, |txn| txn.zxid);
+        self.barriers.push_back(Barrier { asker, upto: after.min(proposed), proposed, pongs });
         self.try_finish_syncs();
     }
 

@@ -35,9 +35,13 @@ pub enum Input {
         /// Header, body and digest.
         record: Payload,
     },
-    /// A sync of this learner, or with `None` of one of this server's clients. It is answered after
-    /// the commits of all that is proposed so far, and before any later one.
-    Sync(Option<LearnerId>),
+    /// A sync. It is answered after the commit of `after`, and before that of any later proposal.
+    Sync {
+        /// The learner that has forwarded it; `None` is this server.
+        asker: Option<LearnerId>,
+        /// The last proposal that the sync has to see.
+        after: Zxid,
+    },
     /// The answer to [`Output::Revalidate`].
     Revalidated {
         /// The learner that asked.

@@ -119,6 +119,8 @@ pub(super) struct Barrier {
     pub(super) asker: Option<LearnerId>,
     /// What must be committed.
     pub(super) upto: Zxid,
+    /// The last proposal before it.
+    pub(super) proposed: Zxid,
     /// How many PINGs each learner must have answered.
     pub(super) pongs: BTreeMap<LearnerId, u64>,
 }
@@ -220,7 +222,7 @@ impl Leader {
             Input::EntriesSent(learner) => self.catch_up(now_ms, learner),
             Input::Durable(durable) => self.durable(now_ms, durable, history),
             Input::Propose { zxid, record } => self.propose(now_ms, ProposedTxn { zxid, record }),
-            Input::Sync(asker) => self.sync(asker),
+            Input::Sync { asker, after } => self.sync(asker, after),
             Input::Revalidated { learner, session, valid, record } => {
                 self.send_packet(learner, FromLeader::Revalidate { session, valid, record });
             }

@@ -327,6 +327,11 @@ impl Learner {
         self.last_packet_ms.saturating_sub(self.upstream.detection_ms)
     }
 
+    /// Whether heartbeats arrive, and the last one has not denied the contact with a quorum.
+    pub(crate) fn is_in_contact(&self) -> bool {
+        self.heartbeats.is_none_or(|it| it.unheard_ms.is_none() && !it.leader.is_silent())
+    }
+
     /// The last contact with the leader, once heartbeats have stopped in either direction.
     pub(crate) fn out_of_contact_since_ms(&self) -> Option<i64> {
         let Heartbeats { leader, unheard_ms, .. } = self.heartbeats?;

@@ -147,10 +147,13 @@ impl Member {
     pub(super) fn check_health(&mut self, now_ms: i64, history: &dyn History) {
         let ended = self.health.timer.as_mut().and_then(|timer| timer.expire(now_ms));
         let Some(interval_ms) = ended else { return };
-        if let Role::Learning { learner, .. } = &mut self.role
-            && self.settings.limits.detects_stalls()
-        {
-            learner.count_wait(interval_ms);
+        if let Role::Learning { learner, observers, .. } = &mut self.role {
+            if self.settings.limits.detects_stalls() {
+                learner.count_wait(interval_ms);
+            }
+            if let Some(observers) = observers {
+                observers.heartbeat(learner.is_in_contact());
+            }
         }
         self.review_health(now_ms, history);
         let depends_on_others = match &self.role {

@@ -391,7 +391,7 @@ fn zk2678_a_snapshot_transfer_does_not_time_out() {
 fn a_sync_waits_for_a_quorum_that_still_follows() {
     let mut script = Script::broadcasting();
     let ping = FromLeader::Ping { zxid: Zxid::new(2, 0) };
-    assert_eq!(script.feed(Input::Sync(None)), [to(A, ping)]);
+    assert_eq!(script.feed(Input::Sync { asker: None, after: Zxid(i64::MAX) }), [to(A, ping)]);
     let touched = Payload::default();
     let pong = FromLearner::Ping { zxid: Zxid::new(2, 0), touched: touched.clone() };
     let got = script.hear(A, pong);
@@ -402,7 +402,7 @@ fn a_sync_waits_for_a_quorum_that_still_follows() {
 fn a_sync_is_answered_between_the_commits_around_it_and_delays_neither() {
     let mut script = Script::broadcasting();
     script.propose(1);
-    script.feed(Input::Sync(Some(A)));
+    script.feed(Input::Sync { asker: Some(A), after: Zxid(i64::MAX) });
     script.propose(2);
     let (first, second) = (Zxid::new(2, 1), Zxid::new(2, 2));
     script.feed(Input::Durable(Durable::Log { upto: second }));
