@@ -302,7 +302,7 @@ pub(super) static KEYS: &[KeySpec] = &[
         MEMBER,
         "Learners that may receive a diff at once; observers wait"
     ),
-    prop!("forceSnapshotSync", ("false", "-"), Bool, MEMBER, "Learners receive a snapshot, except a voter whose own tree still has to check the leader's"),
+    prop!("forceSnapshotSync", ("false", "-"), Bool, MEMBER, "Learners receive a snapshot, unless the leader's tree is in dispute"),
     prop!(
         "leader.closeSocketAsync",
         ("false", "-"),

@@ -143,8 +143,12 @@ impl World {
     }
 
     pub(super) fn diverge_if_spare(&mut self, id: ServerId) {
-        // A majority has to be able to outvote the wrong tree.
-        if self.not_intact().is_empty() && self.can_lose_disk(id) && self.machines[&id].is_serving()
+        // A majority has to be able to outvote the wrong tree. With `forceSnapshotSync` the operator has
+        // ordered that the next leader's tree replaces those of all witnesses.
+        if !self.knobs.force_snapshot
+            && self.not_intact().is_empty()
+            && self.can_lose_disk(id)
+            && self.machines[&id].is_serving()
         {
             self.diverge(id);
         }
