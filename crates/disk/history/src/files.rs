@@ -229,13 +229,29 @@ impl LogFiles {
         if before.epoch() >= after.epoch() {
             return Ok(false);
         }
-        let (_, state) = StateFile::open(self.vfs.clone(), &self.dirs.snap_dir())?;
-        // The id of a restored ensemble is a checksum, followed by its first epoch.
-        let first_epoch =
-            state.map(|it| it.ensemble).filter(|id| id >> 32 != 0).map(|id| id as u32);
+        let first_epoch = self.restored_epoch()?;
         let is_restored_start = first_epoch.is_some_and(|epoch| before == Zxid::new(epoch, 0));
         Ok((skips_epochs(before, after) && !is_restored_start)
             || first_epoch.is_some_and(|epoch| before.epoch() < epoch && epoch <= after.epoch()))
+    }
+
+    /// Whether `position` lies between restored data and `next`, the first zxid that continues it. An
+    /// earlier restore of the same backup has used such zxids.
+    pub(crate) fn is_skipped_after_restore(
+        &self,
+        position: Zxid,
+        next: Zxid,
+    ) -> Result<bool, Error> {
+        let Some(start) = self.restored_epoch()?.map(|epoch| Zxid::new(epoch, 0)) else {
+            return Ok(false);
+        };
+        Ok(skips_epochs(start, position) && !self.knows_txn_between(start, next)?)
+    }
+
+    /// The id of a restored ensemble is a checksum, followed by its first epoch.
+    fn restored_epoch(&self) -> Result<Option<u32>, Error> {
+        let (_, state) = StateFile::open(self.vfs.clone(), &self.dirs.snap_dir())?;
+        Ok(state.map(|it| it.ensemble).filter(|id| id >> 32 != 0).map(|id| id as u32))
     }
 
     /// The error for a gap after `position`. The history goes on at the next snapshot.

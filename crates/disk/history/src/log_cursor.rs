@@ -180,6 +180,9 @@ impl LogCursor {
             Some(previous) if !self.files.knows_txn_between(previous, next)? => {
                 if position.counter() == 0 { Ok(()) } else { Err(Error::Unknown { position }) }
             }
+            None if self.files.is_skipped_after_restore(position, next)? => {
+                Err(Error::Unknown { position })
+            }
             _ => Err(self.gap()),
         }
     }

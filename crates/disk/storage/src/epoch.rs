@@ -17,7 +17,8 @@ use thiserror::Error;
 use crate::Error;
 use crate::vfs::{OpenMode, Vfs, VfsFile, read_full};
 
-const CURRENT: &str = "currentEpoch";
+/// The name of the file with the current epoch.
+pub const CURRENT: &str = "currentEpoch";
 const ACCEPTED: &str = "acceptedEpoch";
 const CURRENT_TMP: &str = "currentEpoch.tmp";
 /// Longer than any number.
