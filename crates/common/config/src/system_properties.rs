@@ -291,8 +291,9 @@ impl SystemProperties {
                 if !self.agents.iter().any(|known| known == agent) {
                     self.agents.push(agent.to_owned());
                 }
-            } else if !word.is_empty() && !word.starts_with('-') {
-                // Java takes such a word for its main class. It may be an error message in place of flags.
+            } else if !word.is_empty() && !word.starts_with('-') && *origin != Origin::Argument {
+                // A command line goes on with a class or a file. A variable has options only, and this
+                // may be an error message in their place.
                 let word = secrets::hide_in_text(word);
                 let advice = "Remove it, or put quotes around a value with blanks";
                 self.fail(origin, format!("the word {word:?} is no option. {advice}"));

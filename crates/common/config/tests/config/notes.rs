@@ -36,7 +36,7 @@ fn an_unknown_zookeeper_property_is_reported() {
 #[test]
 fn a_word_in_the_flags_that_is_no_option_is_refused() {
     let refusal = |flags| {
-        let properties = config::SystemProperties::new(Some(flags), None, []);
+        let properties = config::SystemProperties::new(Some(flags), None, ["server", "zoo.cfg"]);
         properties.unreadable_options().map(|(_, reason)| reason.to_owned())
     };
     let reason = refusal("-Xmx1g cat: /etc/flags: No such file or directory").unwrap();
