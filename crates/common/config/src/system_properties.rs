@@ -248,6 +248,12 @@ impl SystemProperties {
                 }
             }
         }
+        // A command line goes on with a class or a file, but a variable has options only.
+        if let Some(number) = first_non_option(&words).filter(|_| *origin != Origin::Argument) {
+            // The word is not shown, because it may be part of a secret.
+            let advice = "Remove it, or put quotes around a value with blanks";
+            self.fail(origin, format!("word {number} is no option. {advice}"));
+        }
         self.options.extend(words.iter().map(|word| (word.clone(), origin.clone())));
         self.add_words(words.iter().map(String::as_str), origin);
     }
@@ -291,12 +297,6 @@ impl SystemProperties {
                 if !self.agents.iter().any(|known| known == agent) {
                     self.agents.push(agent.to_owned());
                 }
-            } else if !word.is_empty() && !word.starts_with('-') && *origin != Origin::Argument {
-                // A command line goes on with a class or a file. A variable has options only, and this
-                // may be an error message in their place.
-                let word = secrets::hide_in_text(word);
-                let advice = "Remove it, or put quotes around a value with blanks";
-                self.fail(origin, format!("the word {word:?} is no option. {advice}"));
             } else if !word.is_empty() {
                 self.ignore(&secrets::hide_in_text(word), origin);
                 if JavaCommand::takes_value(word) {
@@ -344,6 +344,14 @@ impl SystemProperties {
 }
 
 /// One byte that is not UTF-8 must not hide the other options of a variable.
+/// The number, from 1, of the first word that Java would take for its main class. It may be an error
+/// message in place of the options.
+fn first_non_option(words: &[String]) -> Option<usize> {
+    let is_value = |at: usize| at > 0 && JavaCommand::takes_value(&words[at - 1]);
+    let is_other = |at: &usize| !words[*at].is_empty() && !words[*at].starts_with('-');
+    (0..words.len()).filter(is_other).find(|at| !is_value(*at)).map(|at| at + 1)
+}
+
 fn variable(name: &str) -> Option<String> {
     env::var_os(name).map(|value| value.to_string_lossy().into_owned())
 }

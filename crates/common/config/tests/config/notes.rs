@@ -39,8 +39,10 @@ fn a_word_in_the_flags_that_is_no_option_is_refused() {
         let properties = config::SystemProperties::new(Some(flags), None, ["server", "zoo.cfg"]);
         properties.unreadable_options().map(|(_, reason)| reason.to_owned())
     };
-    let reason = refusal("-Xmx1g cat: /etc/flags: No such file or directory").unwrap();
-    assert!(reason.starts_with("the word \"cat:\" is no option"), "{reason}");
+    for flags in ["-Xmx1g cat: /etc/flags: No such file or directory", "-Da.password=one two"] {
+        let reason = refusal(flags).unwrap();
+        assert!(reason.starts_with("word 2 is no option"), "{reason}");
+    }
     assert_eq!(refusal("-cp a:b --add-opens x/y=z -Da=\"b c\" \"\""), None);
 }
 
