@@ -68,7 +68,7 @@ impl Disk {
     pub fn restore_from(&self, source: &Disk) -> Result<()> {
         self.clear()?;
         let mut restore = Command::new(ox_binary()?);
-        restore.args(["restore", "--yes"]);
+        restore.args(["restore", "--yes", "--allow-unverified"]);
         restore.arg("--from").arg(&source.0).arg("--from-log-dir").arg(source.log_dir());
         restore.arg("--data-dir").arg(&self.0).arg("--data-log-dir").arg(self.log_dir());
         stdout_of(&mut restore).map(drop)

@@ -167,6 +167,12 @@ impl Model {
         self.is_running(id) && self.is_quorum(id, self.present(id, observation).len())
     }
 
+    /// Whether the server and a quorum of its voters serve. Java's leader goes on for a while without one.
+    pub fn serves_with_quorum(&self, id: MyId, observation: &Observation) -> bool {
+        let serving = self.voters_of(id).iter().filter(|voter| observation.serves(**voter));
+        observation.serves(id) && self.is_quorum(id, serving.count())
+    }
+
     /// Why this server may refuse to serve. The steps must justify it, and a log must name it.
     pub fn excuse(&self, id: MyId, observation: &Observation) -> Option<Exception> {
         let present = self.present(id, observation);
@@ -176,7 +182,9 @@ impl Model {
         let is_named = |exception| waiting.iter().any(|id| observation.names(*id, exception));
         let is_justified = |exception| match exception {
             Exception::UnsureVoter => !has_leader && self.needs_absent_voter(id, &present),
-            Exception::OtherEnsemble => self.may_stay_out(id, &present),
+            Exception::OtherEnsemble => {
+                self.may_stay_out(id, &present) || self.has_begun_without(id, &present, observation)
+            }
             Exception::DamagedData => {
                 self.voters_of(id) == [id] && self.disk(id).files == Files::ShortLog
             }
@@ -207,6 +215,13 @@ impl Model {
         let own = self.disk(id).ensemble;
         let same = present.iter().filter(|it| own.is_some() && self.disk(**it).ensemble == own);
         self.has_two_ensembles(present) && (has_java || !self.is_quorum(id, same.count()))
+    }
+
+    /// Whether a quorum that has never had a node serves, and would replace this server's data.
+    fn has_begun_without(&self, id: MyId, present: &[MyId], observation: &Observation) -> bool {
+        let is_unused = |it: &&MyId| observation.serves(**it) && self.disk(**it).ensemble.is_none();
+        self.disk(id).ensemble.is_some()
+            && self.is_quorum(id, present.iter().filter(is_unused).count())
     }
 
     fn has_two_ensembles(&self, ids: &[MyId]) -> bool {

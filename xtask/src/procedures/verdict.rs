@@ -89,7 +89,7 @@ pub fn fault(
                 incident.lost = &incident.lost & &kept;
                 !incident.lost.is_empty() && !is_fork(server, &ours[step], &java[step])
             }
-            Harm::Refusal => java[step].serves(server),
+            Harm::Refusal => java_models[step].serves_with_quorum(server, &java[step]),
             // Under another leader the same step is another event.
             Harm::ClosedClient => {
                 java[step].connection(server) == Some(Connection::Kept)
@@ -192,6 +192,20 @@ mod tests {
     #[test]
     fn a_refusal_that_java_shares_is_no_fault() {
         assert_eq!(harm("stop 3", "- -", "- -"), None);
+    }
+
+    #[test]
+    fn a_java_leader_that_has_not_noticed_the_loss_of_its_quorum_does_not_serve() {
+        assert_eq!(harm("stop 2", "- _ -", "- _ ab*"), None);
+        assert_eq!(harm("stop 2", "- _ -", "ab _ ab*"), Some(Harm::Refusal));
+    }
+
+    #[test]
+    fn data_stays_out_of_empty_servers_only_while_they_have_a_leader() {
+        let steps = "kill 1 2 3; wipe 1 2; start 1 2 3";
+        let java = "_; _; -; . .; . . .";
+        assert_eq!(harm(steps, "_; _; -; . .; . . -2", java), None);
+        assert_eq!(harm(steps, "_; _; -; . .; - - -2", java), Some(Harm::Refusal));
     }
 
     #[test]
