@@ -13,6 +13,8 @@ use proto::{ServerId, Zxid};
 use crate::Epoch;
 use crate::integrity::EnsembleId;
 
+/// The fewest epochs that a recovery skips: more than the lost servers can have begun unseen.
+const MARGIN_EPOCHS: u32 = 1 << 16;
 /// Servers that are recovered from the same epoch without knowing of each other start this far apart.
 const SLOT_EPOCHS: u32 = 1 << 11;
 const SLOTS: usize = 16;
@@ -30,15 +32,12 @@ pub struct Recovery {
 }
 
 impl Recovery {
-    /// The fewest epochs that a recovery skips: more than the lost servers can have begun unseen.
-    pub const MARGIN_EPOCHS: u32 = 1 << 16;
-
     /// A recovery of `ensemble` by the server at `index` in the server list. `None` if no epoch is
     /// left above `highest`.
     pub fn after(ensemble: Option<EnsembleId>, highest: Epoch, index: usize) -> Option<Self> {
-        let base = (highest.0 / Self::MARGIN_EPOCHS + 2).checked_mul(Self::MARGIN_EPOCHS)?;
+        let base = (highest.0 / MARGIN_EPOCHS + 2).checked_mul(MARGIN_EPOCHS)?;
         // A restored backup starts in the lower half.
-        let epoch = Epoch(base + Self::MARGIN_EPOCHS / 2 + (index % SLOTS) as u32 * SLOT_EPOCHS);
+        let epoch = Epoch(base + MARGIN_EPOCHS / 2 + (index % SLOTS) as u32 * SLOT_EPOCHS);
         (epoch < Epoch::MAX).then_some(Recovery { origin: origin(ensemble), epoch })
     }
 
@@ -81,7 +80,7 @@ impl Recovery {
 
     /// Whether two epochs are far enough apart for a recovery between them.
     pub(crate) fn may_separate(earlier: i64, later: Epoch) -> bool {
-        earlier < i64::from(later.0) - i64::from(Self::MARGIN_EPOCHS)
+        earlier < i64::from(later.0) - i64::from(MARGIN_EPOCHS)
     }
 
     /// Whether this id, if there is one, has the origin of this recovery.

@@ -17,8 +17,7 @@ use thiserror::Error;
 use crate::Error;
 use crate::vfs::{OpenMode, Vfs, VfsFile, read_full};
 
-/// The name of the file with the current epoch.
-pub const CURRENT: &str = "currentEpoch";
+const CURRENT: &str = "currentEpoch";
 const ACCEPTED: &str = "acceptedEpoch";
 const CURRENT_TMP: &str = "currentEpoch.tmp";
 /// Longer than any number.

@@ -107,7 +107,7 @@ pub mod vfs;
 pub use binding::Provenance;
 pub use dirs::{DataDirs, DirsError, DirsLock, directory_size};
 pub use entries::{EntriesError, entries};
-pub use epoch::{CURRENT as CURRENT_EPOCH_FILE, EpochError, EpochFiles, EpochStore, Epochs};
+pub use epoch::{EpochError, EpochFiles, EpochStore, Epochs};
 pub use error::{Error, Result};
 pub use incoming::Incoming;
 pub use incomplete_marker::IncompleteMarker;

@@ -4,7 +4,7 @@
 use std::thread;
 use std::time::{Duration, SystemTime};
 
-use zab::{Epoch, Recovery};
+use zab::Epoch;
 
 /// Epochs count the seconds since the start of 2026.
 const START_UNIX_SECS: u64 = 1_767_225_600;
@@ -43,18 +43,11 @@ pub(crate) fn fresh_epoch(restored: Epoch) -> Epoch {
     above(restored, now)
 }
 
-/// What [`fresh_epoch`] would have been at `time`.
-pub(crate) fn epoch_at(restored: Epoch, time: SystemTime) -> Epoch {
-    above(restored, next_epoch(time, 0, 1))
-}
-
-/// The margin tells the result from the next epoch, which a Java leader takes.
 fn above(restored: Epoch, now: Epoch) -> Epoch {
-    let floor = restored.0 + Recovery::MARGIN_EPOCHS;
-    if now.0 > floor {
+    if now > restored {
         return now;
     }
-    Epoch(floor + 1 + now.0 % AHEAD_MAX_SECS).min(Epoch(Epoch::MAX.0 - 1))
+    Epoch(restored.0 + 1 + now.0 % AHEAD_MAX_SECS).min(Epoch(Epoch::MAX.0 - 1))
 }
 
 #[cfg(test)]

@@ -25,8 +25,6 @@ pub struct Settings {
     /// An epoch that no earlier restore of the same data has used. The first leader of restored data
     /// begins above it.
     pub fresh_epoch: crate::Epoch,
-    /// What `fresh_epoch` would have been when the restored files were written.
-    pub epoch_at_restore: crate::Epoch,
     /// `leaderServes=no`.
     pub is_leader_without_clients: bool,
     /// The plaintext client port, which other servers show to operators; 0 for none.
@@ -193,13 +191,6 @@ pub enum Ignored {
     /// The candidate's history has been replaced by a recovery.
     #[error("it is for data from before `oxkeeper member recover`")]
     BeforeRecovery,
-    /// The candidate continues the same backup as this server has, from before this server was restored.
-    #[error(
-        "it is for data that has continued this backup since before the restore here. To go back to \
-         the backup, restore and start a quorum. To keep that data, start the absent voters, or run \
-         `oxkeeper member recover` where it is"
-    )]
-    BeforeRestore,
     /// This server does not join a leader for a while.
     #[error("the last repair of this server has not helped, so the next one waits")]
     RepairPaused,

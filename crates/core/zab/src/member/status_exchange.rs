@@ -83,16 +83,12 @@ impl Member {
         let own = self.own_report(now_ms, history);
         let has_role = report.state != ServerState::Looking;
         let candidate = report.vote.and_then(|(candidate, _)| self.reports.last(candidate));
-        let is_of_earlier_restore =
-            |(_, end)| rules::is_of_earlier_restore(&own, end, self.settings.epoch_at_restore);
         if self.is_barred(from, report) {
             Some(Ignored::NoAccessControl)
         } else if [report].into_iter().chain(candidate).any(|it| rules::is_foreign(it, &own)) {
             Some(Ignored::OtherEnsemble)
         } else if report.vote.is_some_and(|(_, end)| rules::predates_recovery(&own, end)) {
             Some(Ignored::BeforeRecovery)
-        } else if !has_role && report.vote.is_some_and(is_of_earlier_restore) {
-            Some(Ignored::BeforeRestore)
         } else if has_role && self.repairs.is_paused(now_ms) {
             Some(Ignored::RepairPaused)
         } else if has_role && report.vote.is_some_and(|(leader, _)| self.is_deserted(&own, leader))

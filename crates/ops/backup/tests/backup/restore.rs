@@ -72,36 +72,6 @@ fn a_backup_of_an_earlier_restore_is_not_continued() {
 }
 
 #[test]
-fn a_member_that_is_forgotten_in_a_second_restore_does_not_undo_it() {
-    let shell = Shell::new();
-    let mut ensemble = EnsembleOptions::voters([ServerKind::Ox; 3]).start().unwrap();
-    create(&mut ensemble.client(1).unwrap(), "/kept");
-    let then = tree(&mut ensemble.client(1).unwrap());
-    (1..=3).for_each(|id| ensemble.kill(id));
-    fs::create_dir(shell.path("copy")).unwrap();
-    fs::rename(ensemble.data_dir(1).join("version-2"), shell.path("copy/version-2")).unwrap();
-    let restore = |dir: &Path| {
-        let _ = fs::remove_dir_all(dir.join("version-2"));
-        shell.run(&format!("restore --from copy --data-dir {}", dir.display()));
-    };
-    (1..=3).for_each(|id| restore(ensemble.data_dir(id)));
-    (1..=3).for_each(|id| ensemble.start(id).unwrap());
-    ensemble.wait_until_all_serve().unwrap();
-    create(&mut ensemble.client(3).unwrap(), "/mistake");
-
-    for id in [1, 2] {
-        ensemble.kill(id);
-        restore(ensemble.data_dir(id));
-    }
-    eventually(|| ensemble.client(3).is_err());
-    ensemble.start(1).unwrap();
-    eventually(|| ensemble.output(1).contains("since before the restore here"));
-    ensemble.start(2).unwrap();
-    ensemble.wait_until_all_serve().unwrap();
-    (1..=3).for_each(|id| assert_eq!(tree(&mut ensemble.client(id).unwrap()), then));
-}
-
-#[test]
 fn only_data_keeps_a_restore_out_of_a_directory() {
     let mut shell = Shell::new();
     let mut server = shell.start("data", ServerOptions::new());

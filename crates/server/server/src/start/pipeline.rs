@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::thread::JoinHandle;
-use std::time::{Instant, SystemTime};
+use std::time::Instant;
 
 use peer::{Input, Peer, Restored};
 use persistence::{Disk, Files, Opened};
@@ -72,18 +72,9 @@ impl PipelineBuilder {
             Some(topology) => {
                 let mut ensemble = topology.peer(config, recovered, random_seed()?);
                 ensemble.member.fresh_epoch = fresh_epoch.unwrap_or_default();
-                if let Some((epoch, time)) = restored_epoch.zip(self.restored_at()) {
-                    ensemble.member.epoch_at_restore = epoch_clock::epoch_at(epoch, time);
-                }
                 self.start_member(restored, disk, ensemble, topology)
             }
         }
-    }
-
-    /// When restored files were written. Nothing changes this one before their first leader does.
-    fn restored_at(&self) -> Option<SystemTime> {
-        let file = self.files.dirs.snap_dir().join(storage::CURRENT_EPOCH_FILE);
-        file.metadata().and_then(|metadata| metadata.modified()).ok()
     }
 
     fn start_standalone(

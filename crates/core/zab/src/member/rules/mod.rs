@@ -178,17 +178,6 @@ pub(super) fn predates_recovery(own: &Report, end: HistoryEnd) -> bool {
     last.is_some_and(|epoch| end.peer_epoch < epoch.0.into())
 }
 
-/// Whether a history has gone on from the backup that `own` is restored from, before that restore.
-///
-/// Either `own` has forgotten its part in that history, or the operator goes back to the backup a
-/// second time. In both cases its vote must not elect that history.
-pub(super) fn is_of_earlier_restore(own: &Report, end: HistoryEnd, at_restore: Epoch) -> bool {
-    let epoch = Epoch(end.peer_epoch.try_into().unwrap_or(0));
-    own.is_restored()
-        && epoch <= at_restore
-        && Recovery::may_separate(own.history_end().peer_epoch, epoch)
-}
-
 /// Whether `other` states no ensemble id, and has data from before the restore that `own` has.
 fn predates_restore(other: &Report, own: &Report) -> bool {
     own.is_restored()

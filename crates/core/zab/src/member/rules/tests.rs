@@ -219,19 +219,6 @@ fn restored_data_stays_out_of_a_java_ensemble_that_was_empty_at_its_election() {
 }
 
 #[test]
-fn restored_data_elects_only_a_history_that_began_after_the_restore() {
-    let at_restore = Epoch(32_000_000);
-    let is_earlier = |kind, epoch: u32| {
-        let end = HistoryEnd::of_record(Zxid::new(epoch, 1));
-        is_of_earlier_restore(&report(ServerId(1), kind).unwrap(), end, at_restore)
-    };
-    assert!(is_earlier(Kind::Restored, at_restore.0));
-    assert!(!is_earlier(Kind::Restored, at_restore.0 + 1));
-    assert!(!is_earlier(Kind::Restored, RESTORED_EPOCH + 1), "a Java leader has continued it");
-    assert!(!is_earlier(Kind::Sure(1), at_restore.0));
-}
-
-#[test]
 fn only_a_server_without_nodes_gives_up_its_vote_and_only_beside_history() {
     use Kind::{Absent, Empty, EmptyJava, NeverUsed, OtherEnsemble, Restored, Standalone};
     for_each_table(|kinds, voters| {
