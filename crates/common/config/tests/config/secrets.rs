@@ -111,7 +111,9 @@ fn no_flag_shows_its_secret() {
         "-Dzookeeper.snapCount=5,password=hush",
     ] {
         let shown = shown(b"dataDir=./d\nclientPort=2181", flags);
-        assert!(shown.contains("clientPort=2181") && !shown.contains(SECRET), "{flags}: {shown}");
+        let has_stray_word = flags.ends_with(" hush");
+        let expected = if has_stray_word { "word 2 is no option" } else { "clientPort=2181" };
+        assert!(shown.contains(expected) && !shown.contains(SECRET), "{flags}: {shown}");
     }
 }
 
