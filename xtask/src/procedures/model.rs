@@ -214,7 +214,9 @@ impl Model {
         let has_java = present.iter().any(|voter| self.servers[voter].kind == ServerKind::Java);
         let own = self.disk(id).ensemble;
         let same = present.iter().filter(|it| own.is_some() && self.disk(**it).ensemble == own);
-        self.has_two_ensembles(present) && (has_java || !self.is_quorum(id, same.count()))
+        // While the server list changes, a voter may need a larger quorum than this server.
+        let able = same.clone().filter(|it| self.is_quorum(**it, same.clone().count()));
+        self.has_two_ensembles(present) && (has_java || !self.is_quorum(id, able.count()))
     }
 
     /// Whether a quorum that has never had a node serves, and would replace this server's data.

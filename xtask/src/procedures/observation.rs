@@ -24,7 +24,7 @@ impl Exception {
         match self {
             Self::UnsureVoter => "Waiting for server",
             Self::OtherEnsemble => "stays out of another ensemble",
-            Self::DamagedData => "Damaged data",
+            Self::DamagedData => "accept-data-loss",
         }
     }
 }
