@@ -326,6 +326,12 @@ impl<'a> HistoryChecker<'a> {
         Ok(())
     }
 
+    /// The events of a `setWatches` precede its reply, and only that names the state which they are about.
+    fn ends_in_set_watches(&self, conn: u64) -> bool {
+        let mut calls = self.history.calls.iter().filter(|call| call.conn == conn);
+        calls.any(|call| call.op == OpCode::SetWatches2 && call.answer.is_none())
+    }
+
     /// What each connection received is a prefix of what it had to receive.
     fn streams(&self) -> Verdict {
         let is_decided = |(conn, _): &(&u64, _)| !self.history.undecided.contains(conn);
@@ -345,6 +351,9 @@ impl<'a> HistoryChecker<'a> {
                     }
                 };
                 let wanted = expected.next();
+                if wanted.is_none() && call.is_none() && self.ends_in_set_watches(*conn) {
+                    break;
+                }
                 if !wanted.is_some_and(|wanted| is_same(call, wanted, frame)) {
                     let call = call.map_or("an event".to_owned(), |call| call.to_string());
                     let wanted = wanted.map_or("nothing".to_owned(), |frame| show(frame));

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use proto::Zxid;
 use storage::log::LogChain;
 use storage::vfs::{Crash, MemVfs, Vfs};
-use storage::{STATE_FILE, StateFile};
+use storage::{EpochEnds, STATE_FILE, StateFile};
 
 use super::{Drive, Record};
 use crate::rng::Rng;
@@ -70,7 +70,10 @@ impl Drive {
             })?,
             Damage::LogBit | Damage::LogTail | Damage::Garbage => self.damage_log(damage, rng)?,
             Damage::Log | Damage::LogAndSnapshots => {
-                // A later log may belong to another epoch: nothing in it shows that one is missing.
+                // A later log may belong to another epoch: nothing in it shows that one is missing. The
+                // state file does, for the latest epochs.
+                let latest = logs.last()?.zxid.epoch();
+                logs.retain(|log| ((latest - log.zxid.epoch()) as usize) < EpochEnds::COUNT);
                 let log = logs.get(rng.index(logs.len().saturating_sub(1).max(1)))?;
                 snapshots.retain(|it| damage == Damage::LogAndSnapshots && it.zxid >= log.zxid);
                 snapshots.iter().try_for_each(|snapshot| self.delete(&snapshot.path).map(drop))?;

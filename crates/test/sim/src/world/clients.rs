@@ -73,6 +73,16 @@ impl World {
         if let Some(home) = self.clients[client].home {
             return home;
         }
+        // A client of a read-only server looks for one with a leader, and finds it once the faults are over.
+        if self.knobs.read_only_clients && self.now_ms > self.knobs.faults_ms {
+            let has_leader = |id: &ServerId| {
+                self.machines[id].server.as_ref().is_some_and(|server| server.peer.has_leader())
+            };
+            let writable: Vec<ServerId> = self.ids().into_iter().filter(has_leader).collect();
+            if !writable.is_empty() {
+                return self.rng.one_of(&writable);
+            }
+        }
         let per_mille = if self.clients[client].only_reads { 600 } else { 100 };
         let serving = self.machines.values().filter(|machine| machine.is_serving());
         let last = serving.min_by_key(|machine| machine.applied()).map(|machine| machine.id);

@@ -30,6 +30,10 @@ impl World {
         } else {
             self.quorums.is_quorum(|server| server != id && !not_intact.contains(&server))
         };
+        // Without the status of a second unsure server, the one like Java would change its vote with that
+        // server's. Java never does.
+        let involves_java = not_intact.iter().chain([&id]).any(|it| self.is_like_java(*it));
+        let is_spare = is_spare && (not_intact.is_empty() || !involves_java);
         is_spare && self.can_do_without(id) && !not_intact.contains(&id)
     }
 
@@ -143,9 +147,11 @@ impl World {
     }
 
     pub(super) fn diverge_if_spare(&mut self, id: ServerId) {
-        // A majority has to be able to outvote the wrong tree. With `forceSnapshotSync` the operator has
-        // ordered that the next leader's tree replaces those of all witnesses.
-        if !self.knobs.force_snapshot
+        // A quorum of witnesses has to be able to outvote the wrong tree. Java is none, and with
+        // `forceSnapshotSync` the operator has ordered that the next leader's tree replaces them all.
+        let has_witnesses = !self.knobs.force_snapshot
+            && self.quorums.is_quorum(|other| other != id && !self.is_like_java(other));
+        if has_witnesses
             && self.not_intact().is_empty()
             && self.can_lose_disk(id)
             && self.machines[&id].is_serving()

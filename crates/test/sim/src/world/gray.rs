@@ -148,7 +148,13 @@ impl World {
         self.run_until(self.now_ms + self.knobs.heartbeat_timeout_ms, |_| false);
         // More than can be in flight, or be the new sessions of the clients.
         let wanted = self.invariants.committed.len() + 30;
-        let timeout_ms = 15_000 + 60 * self.knobs.tick_ms;
+        let mut timeout_ms = 15_000 + 60 * self.knobs.tick_ms;
+        if gray == Gray::SmallMtu {
+            // A large request that is stuck on its way to the leader holds up one follower. That is no
+            // quorum, so each costs `syncLimit`, as in Java.
+            let limits = zab::Limits { tick_ms: self.knobs.tick_ms, ..Default::default() };
+            timeout_ms += 30 * limits.sync_ms();
+        }
         let commits = |world: &World| world.invariants.committed.len() >= wanted;
         if !self.run_until(self.now_ms + timeout_ms, commits) && self.invariants.violation.is_none()
         {
