@@ -165,6 +165,7 @@ schedules! {
     heartbeat_silent_leader
     heartbeat_slow_disks
     keep_blip
+    keep_cut_off_leader
     keep_disabled
     keep_full_disk
     keep_held_at_leader

@@ -227,8 +227,10 @@ pub enum Sickness {
 pub struct EndedRole {
     /// Its epoch.
     pub epoch: crate::Epoch,
-    /// The last time at which its leader was certainly reachable.
+    /// The last time at which its leader, or as a leader its quorum, was certainly reachable.
     pub contact_ms: i64,
+    /// Whether it was a leader that had lost the heartbeats of its quorum.
+    pub was_cut_off_leader: bool,
     /// How long a learner had been waiting for its own disk, ms.
     pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].

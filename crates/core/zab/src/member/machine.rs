@@ -548,7 +548,9 @@ impl Member {
                 self.election.handle(now_ms, election::Input::Established { epoch });
                 self.outputs.push_back(output);
             }
-            Output::Leader(leader::Output::Ended(why @ leader::Ended::NotEnoughFollowers)) => {
+            Output::Leader(leader::Output::Ended(
+                why @ (leader::Ended::NotEnoughFollowers | leader::Ended::DisloyalVoter(_)),
+            )) => {
                 self.stop_leading(now_ms, why);
                 self.give_way(now_ms, Sickness::NotJoined);
             }
@@ -609,6 +611,7 @@ impl Member {
     }
 
     pub(super) fn end_role(&mut self, now_ms: i64) {
+        let cut_off_since_ms = self.out_of_contact_since_ms();
         let role = std::mem::replace(&mut self.role, Role::Draining);
         if matches!(role, Role::Draining | Role::Looking) {
             return;
@@ -617,12 +620,14 @@ impl Member {
             Role::Learning { learner, .. } => EndedRole {
                 epoch: learner.epoch(),
                 contact_ms: learner.contact_ms(),
+                was_cut_off_leader: false,
                 disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
-                contact_ms: now_ms,
+                contact_ms: cut_off_since_ms.unwrap_or(now_ms),
+                was_cut_off_leader: cut_off_since_ms.is_some(),
                 disk_lag_ms: 0,
                 logs_session_moves: self.settings.limits.keeps_clients,
             },
