@@ -86,7 +86,10 @@ impl Leader {
         peer.stage = Stage::Ahead { last, until };
         // The last ACKs of a follower that has served may have been lost with the connection, so its
         // log stands for them.
-        if let Some(server) = peer.counted_as().filter(|server| self.acked.contains_key(server)) {
+        let has_served = |server: &ServerId| {
+            self.acked.contains_key(server) || self.announced.contains_key(server)
+        };
+        if let Some(server) = peer.counted_as().filter(has_served) {
             self.record_ack(server, until);
             self.try_commit(now_ms);
         }

@@ -328,7 +328,9 @@ fn waiting_text(
     }
     let reasons = reasons.join("; ");
     let is_replaced = |(_, integrity): &(_, Integrity)| integrity.awaited().is_some();
-    let next_step = if abstaining.iter().all(is_replaced) {
+    let next_step = if abstaining.is_empty() {
+        "If it is lost, run `oxkeeper member recover` on the server that has the right data"
+    } else if abstaining.iter().all(is_replaced) {
         "If the ensemble was recovered with this server, start the recovered one. Otherwise `oxkeeper \
              member recover` tells how this server joins it"
     } else if absent.is_empty() {

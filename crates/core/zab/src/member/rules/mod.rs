@@ -6,7 +6,7 @@
 use proto::{ServerId, Zxid};
 
 use super::Notice;
-use super::voters::{Report, Voters};
+use super::voters::{Report, STATUS_MAX_AGE_MS, Voters};
 use crate::election::HistoryEnd;
 use crate::integrity::{Cause, EnsembleId, Integrity};
 use crate::{Epoch, Recovery, ServerState};
@@ -40,7 +40,9 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
     let Search { began_ms, has_waited, has_oracle } = search;
     let own = voters.own;
     let has_answered = |report: &Report| report.at_ms >= began_ms;
-    let reaches_quorum = voters.is_quorum(has_answered);
+    // The vote of a Java server counts for long, but does not show that its link still works.
+    let reaches_quorum =
+        voters.is_quorum(|it| has_answered(it) && own.at_ms - it.at_ms <= STATUS_MAX_AGE_MS);
     let reaches_any = voters.others().any(|(_, other)| has_answered(other));
     match own.integrity() {
         // Java would take the restored history for the newest, so all have to answer first, or a
@@ -154,10 +156,18 @@ pub(super) fn is_deserted(
 
 /// Why this server finds no leader, if the data of the voters is the reason.
 pub(super) fn wait_reason(voters: &Voters<'_>, has_oracle: bool) -> Option<Notice> {
-    let others = voters.others().filter(|(_, other)| is_foreign(other, voters.own));
-    let others: Vec<ServerId> = others.map(|(server, _)| server).collect();
-    if !others.is_empty() {
-        return Some(Notice::StaysOut { others });
+    let others = || voters.others().filter(|(_, other)| is_foreign(other, voters.own));
+    // A server that has never had a node gives way once all voters are present.
+    let depends_on_absent = |(_, other): (_, &Report)| {
+        other.state == ServerState::Looking && other.has_data() != voters.own.has_data()
+    };
+    if others().next().is_some() {
+        let absent = voters.absent();
+        return Some(if !absent.is_empty() && others().all(depends_on_absent) {
+            Notice::Waiting { absent, abstaining: Vec::new(), foreign: foreign(voters) }
+        } else {
+            Notice::StaysOut { others: others().map(|(server, _)| server).collect() }
+        });
     }
     let best = chosen_history(voters).or_else(|| best_history(voters, has_oracle));
     let integrities = voters.iter().map(|(server, report)| (server, report.integrity()));
@@ -207,13 +217,16 @@ fn has_sure_quorum(voters: &Voters<'_>) -> bool {
 
 /// The best other voter that stands, if it has all that this server has.
 fn other_candidate(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
-    let stands = |report: &Report| {
-        report.state == ServerState::Looking
+    let chosen = |report: &Report| report.vote.map(|(candidate, _)| candidate);
+    let stands = |server, report: &Report| {
+        // The two have chosen each other. That voter finds no leader here, and will look again.
+        let is_crossed = chosen(voters.own) == Some(server) && chosen(report) == Some(voters.me);
+        (report.state == ServerState::Looking || is_crossed)
             && report.is_intact()
             && !report.health().has_given_way
             && !is_foreign(report, voters.own)
     };
-    let histories = voters.others().filter(|(_, report)| stands(report));
+    let histories = voters.others().filter(|(server, report)| stands(*server, report));
     histories
         .filter_map(|(server, report)| report.history(server))
         .filter(|(candidate, _)| *candidate != voters.me && voters.quorums.may_lead(*candidate))
