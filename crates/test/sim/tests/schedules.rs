@@ -117,6 +117,7 @@ schedules! {
     early_commit_five
     early_commit_java
     early_commit_lost_ack
+    early_commit_lost_twice
     early_commit_observer
     early_commit_promoted
     early_commit_reads
@@ -154,6 +155,7 @@ schedules! {
     gray_new_leader
     gray_no_false_alarm
     gray_overload_ends
+    gray_short_epoch_wait
     gray_short_init_limit
     gray_slow_epochs
     gray_small_mtu

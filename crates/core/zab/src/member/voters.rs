@@ -11,7 +11,7 @@ use crate::{Epoch, Recovery, ServerState};
 use membership::quorum::Quorums;
 
 /// A status expires after this time. A server that depends on it polls more often.
-pub(super) const STATUS_MAX_AGE_MS: i64 = 3000;
+const STATUS_MAX_AGE_MS: i64 = 3000;
 
 /// The last notification of a voter.
 #[derive(Debug, Clone)]

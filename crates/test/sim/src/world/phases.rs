@@ -3,10 +3,10 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use peer::ConnId;
+use peer::{ConnId, Input};
 use proto::{ServerId, Zxid};
 use tree::{DataTree, WatchListing, WatcherId};
-use zab::ServerState;
+use zab::{ServerState, member};
 
 use super::World;
 use super::event::Event;
@@ -106,6 +106,10 @@ impl World {
         self.note(format_args!("{star} reaches only {kept} from now on"));
         for other in rest.into_iter().filter(|other| *other != kept) {
             self.network.blocked.extend([(star, other), (other, star)]);
+            // The vote of a Java server counts until its connection breaks.
+            if self.is_like_java(other) {
+                self.feed_later(0, star, Input::Member(member::Input::LinkDown(other)));
+            }
             for link in self.network.links_of(star) {
                 let ends = self.network.links[&link].ends(0);
                 if ends == (star, other) || ends == (other, star) {

@@ -6,7 +6,7 @@
 use proto::{ServerId, Zxid};
 
 use super::Notice;
-use super::voters::{Report, STATUS_MAX_AGE_MS, Voters};
+use super::voters::{Report, Voters};
 use crate::election::HistoryEnd;
 use crate::integrity::{Cause, EnsembleId, Integrity};
 use crate::{Epoch, Recovery, ServerState};
@@ -40,9 +40,7 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
     let Search { began_ms, has_waited, has_oracle } = search;
     let own = voters.own;
     let has_answered = |report: &Report| report.at_ms >= began_ms;
-    // The vote of a Java server counts for long, but does not show that its link still works.
-    let reaches_quorum =
-        voters.is_quorum(|it| has_answered(it) && own.at_ms - it.at_ms <= STATUS_MAX_AGE_MS);
+    let reaches_quorum = voters.is_quorum(has_answered);
     let reaches_any = voters.others().any(|(_, other)| has_answered(other));
     match own.integrity() {
         // Java would take the restored history for the newest, so all have to answer first, or a

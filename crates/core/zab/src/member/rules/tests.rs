@@ -188,6 +188,29 @@ fn a_server_that_has_given_way_votes_for_no_shorter_history_and_stands_in_the_en
 }
 
 #[test]
+fn a_server_that_has_given_way_keeps_its_vote_for_a_voter_that_has_chosen_it() {
+    let [me, other] = [1, 2].map(ServerId);
+    let stance_after_voting_for = |candidate| {
+        let own =
+            Report { vote: Some((candidate, end(1))), ..report(me, Kind::GivenWay(1)).unwrap() };
+        let (state, vote) = (ServerState::Following, Some((me, end(1))));
+        let follower = Report { state, vote, ..report(other, Kind::Sure(1)).unwrap() };
+        with_reports([Some(own), Some(follower), None], |voters| stance(voters, search(true)))
+    };
+    assert_eq!(stance_after_voting_for(other), Stance::Second(other, end(1)));
+    assert_eq!(stance_after_voting_for(me), Stance::Stand);
+}
+
+#[test]
+fn data_and_a_server_that_has_never_had_a_node_name_the_voter_that_they_wait_for() {
+    use Kind::{Absent, NeverUsed, Sure};
+    for kinds in [[Sure(1), NeverUsed, Absent], [NeverUsed, Sure(1), Absent]] {
+        let reason = with_voters(kinds, |voters| wait_reason(voters, false));
+        assert!(matches!(reason, Some(Notice::Waiting { absent, .. }) if absent == [ServerId(3)]));
+    }
+}
+
+#[test]
 fn restored_data_never_stands_against_a_java_voter_with_data() {
     for_each_table(|kinds, voters| {
         if kinds[0] == Kind::Restored && kinds.contains(&Kind::Java(2)) {
