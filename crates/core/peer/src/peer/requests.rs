@@ -218,9 +218,8 @@ impl Peer {
 
     /// Assigns the next zxid to the request, as a transaction or as an error.
     pub(super) fn propose(&mut self, tree: &DataTree, submission: Submission<'_>) {
-        // A leader that has just stepped down has no next zxid; its clients are disconnected.
-        let Some(zxid) = self.next_zxid() else { return };
         let Submission { session, cxid, owner, origin, ids, what } = submission;
+        let Some(zxid) = self.next_zxid() else { return self.drop_request(origin, tree) };
         self.outstanding.begin(tree);
         let unreadable = what.unreadable_error();
         let (mut txn, growth) = self.prepare(tree, session, owner, zxid, ids, what);
@@ -233,12 +232,21 @@ impl Peer {
         let writer = if has_writer { self.writers.of(ids, &self.rules) } else { None };
         let mut record = TxnRecord { header, digest: self.digest(tree, &txn), txn, writer };
         if !self.log(tree, &mut record, unreadable) {
-            // The leader has stepped down, so the transaction is dropped.
-            return self.outstanding.roll_back();
+            self.outstanding.roll_back();
+            return self.drop_request(origin, tree);
         }
         self.outstanding.keep();
         self.memory.proposed(zxid, growth);
         self.pipeline.push(Pending::Txn { record, origin });
+    }
+
+    /// A leader that has just stepped down proposes nothing. The connection must not go on with a gap.
+    fn drop_request(&mut self, origin: Option<Origin>, tree: &DataTree) {
+        let Some(origin) = origin else { return };
+        if let Some(session) = self.sessions.of(origin.conn) {
+            self.sessions.detach(session);
+        }
+        self.outbox.close_unanswered(&origin, tree.last_processed());
     }
 
     fn next_zxid(&mut self) -> Option<Zxid> {

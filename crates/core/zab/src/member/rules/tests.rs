@@ -201,6 +201,14 @@ fn a_server_that_has_given_way_keeps_its_vote_for_a_voter_that_has_chosen_it() {
     assert_eq!(stance_after_voting_for(me), Stance::Stand);
 }
 
+/// Java answers nobody in its own round, so a server that stood back for its silence would never stand again.
+#[test]
+fn an_old_vote_of_a_java_server_still_counts_towards_a_quorum() {
+    let own = Report { at_ms: 600_000, ..report(ServerId(1), Kind::Sure(1)).unwrap() };
+    let all = [Some(own), report(ServerId(2), Kind::Java(1)), None];
+    assert_eq!(with_reports(all, |voters| stance(voters, search(true))), Stance::Stand);
+}
+
 #[test]
 fn data_and_a_server_that_has_never_had_a_node_name_the_voter_that_they_wait_for() {
     use Kind::{Absent, NeverUsed, Sure};
