@@ -65,10 +65,10 @@ impl Disk {
         Ok(fs::rename(&new.0, &self.0)?)
     }
 
-    pub fn restore_from(&self, source: &Disk) -> Result<()> {
+    pub fn restore_from(&self, source: &Disk, is_unverified: bool) -> Result<()> {
         self.clear()?;
         let mut restore = Command::new(ox_binary()?);
-        restore.args(["restore", "--yes", "--allow-unverified"]);
+        restore.args(["restore", "--yes"]).args(is_unverified.then_some("--allow-unverified"));
         restore.arg("--from").arg(&source.0).arg("--from-log-dir").arg(source.log_dir());
         restore.arg("--data-dir").arg(&self.0).arg("--data-log-dir").arg(self.log_dir());
         stdout_of(&mut restore).map(drop)

@@ -134,7 +134,8 @@ impl Run {
             Action::Save => disk.saved().replace_with(&disk)?,
             Action::Return => disk.replace_with(&disk.saved())?,
             Action::Restore if self.model.uses_restore_command(id, source) => {
-                disk.restore_from(&self.disk(source).saved())?;
+                // A Java leader continues any history that has its zxids, and the digests then differ.
+                disk.restore_from(&self.disk(source).saved(), self.model.has_java())?;
             }
             Action::Restore => disk.replace_with(&self.disk(source).saved())?,
             Action::Slow => self.ensemble.slow_disk(id, SLOW_DISK)?,

@@ -69,6 +69,10 @@ impl Model {
         SERVERS.into_iter().filter(|id| self.is_running(*id)).collect()
     }
 
+    pub fn has_java(&self) -> bool {
+        self.servers.values().any(|server| server.kind == ServerKind::Java)
+    }
+
     pub fn has_copy(&self, id: MyId) -> bool {
         self.servers[&id].copy.is_some()
     }

@@ -343,7 +343,6 @@ impl SystemProperties {
     }
 }
 
-/// One byte that is not UTF-8 must not hide the other options of a variable.
 /// The number, from 1, of the first word that Java would take for its main class. It may be an error
 /// message in place of the options.
 fn first_non_option(words: &[String]) -> Option<usize> {
@@ -352,6 +351,7 @@ fn first_non_option(words: &[String]) -> Option<usize> {
     (0..words.len()).filter(is_other).find(|at| !is_value(*at)).map(|at| at + 1)
 }
 
+/// One byte that is not UTF-8 must not hide the other options of a variable.
 fn variable(name: &str) -> Option<String> {
     env::var_os(name).map(|value| value.to_string_lossy().into_owned())
 }

@@ -327,9 +327,14 @@ impl<'a> HistoryChecker<'a> {
     }
 
     /// The events of a `setWatches` precede its reply, and only that names the state which they are about.
-    fn ends_in_set_watches(&self, conn: u64) -> bool {
-        let mut calls = self.history.calls.iter().filter(|call| call.conn == conn);
-        calls.any(|call| call.op == OpCode::SetWatches2 && call.answer.is_none())
+    fn is_of_open_set_watches(&self, conn: u64, event: &[u8]) -> bool {
+        // The reply header, the type and the state precede the path and its length.
+        let path = &event[24..];
+        self.history.calls.iter().any(|call| {
+            (call.conn, call.op) == (conn, OpCode::SetWatches2)
+                && call.answer.is_none()
+                && call.body.windows(path.len()).any(|part| part == path)
+        })
     }
 
     /// What each connection received is a prefix of what it had to receive.
@@ -351,8 +356,8 @@ impl<'a> HistoryChecker<'a> {
                     }
                 };
                 let wanted = expected.next();
-                if wanted.is_none() && call.is_none() && self.ends_in_set_watches(*conn) {
-                    break;
+                if wanted.is_none() && call.is_none() && self.is_of_open_set_watches(*conn, frame) {
+                    continue;
                 }
                 if !wanted.is_some_and(|wanted| is_same(call, wanted, frame)) {
                     let call = call.map_or("an event".to_owned(), |call| call.to_string());
