@@ -297,10 +297,10 @@ impl KeptClients {
         if !end.was_serving || end.is_leaving || is_disk_stuck {
             return Err(NotKept::OwnRole);
         }
-        // A leader that was cut off ends when it hears of a successor. One that its followers have left
-        // may be on the minority side, which clients should leave at once.
-        let has_successor = if is_transfer { end.is_idle } else { end.ended.was_cut_off_leader };
-        if end.was_leading && !has_successor {
+        // A leader does not remember the requests of its own clients. If it was cut off, it ends when it
+        // hears of a successor. Otherwise it may be on the minority side, which clients should leave at once.
+        let has_successor = is_transfer || end.ended.was_cut_off_leader;
+        if end.was_leading && !(has_successor && end.is_idle) {
             return Err(NotKept::OwnRole);
         }
         // In a transfer the leader has named the sessions that are elsewhere.

@@ -8,8 +8,6 @@
 //! Invariant: the history of a later epoch has every transaction of the earlier ones that will ever
 //! be committed. So a forwarded request that synchronization has not answered can be submitted again.
 
-use std::collections::BTreeSet;
-
 use proto::{OpCode, SessionId, Zxid};
 use tree::{DataTree, Watches};
 use zab::history::History;
@@ -25,7 +23,7 @@ use crate::ensemble::session_queues::{Asked, SessionQueues, Waiting};
 use crate::sessions::reconnects::Reconnects;
 use crate::write::outstanding::Outstanding;
 use crate::write::pending::{Origin, Pending};
-use crate::{CloseReason, ConnId, Input, NotKept, Notice, Output};
+use crate::{CloseReason, Input, NotKept, Notice, Output};
 
 impl Peer {
     /// Gives the input back unless it has to wait for the next leader.
@@ -129,12 +127,6 @@ impl Peer {
     }
 
     fn begin_pause(&mut self, mut pause: Pause) {
-        if self.is_leading() {
-            // A leader does not remember the requests of its own clients, so it cannot submit them again.
-            let owed = self.pipeline.owed_connections();
-            self.close_not_kept(owed, NotKept::OwnRole);
-            self.outbox.forget_plans();
-        }
         for session in self.sessions.connected_with_changed_timeout() {
             self.close_kept_session(session, NotKept::TimeoutChanged);
         }
@@ -162,12 +154,8 @@ impl Peer {
             Overdue::All => return self.close_kept_clients(NotKept::Timeout),
             Overdue::Only(conns) => conns,
         };
-        self.close_not_kept(overdue, NotKept::Timeout);
-    }
-
-    fn close_not_kept(&mut self, conns: BTreeSet<ConnId>, reason: NotKept) {
         let mut count = 0;
-        for conn in conns {
+        for conn in overdue {
             if let Some(session) = self.sessions.of(conn)
                 && self.sessions.detach(session).is_some()
             {
@@ -175,7 +163,7 @@ impl Peer {
             }
             self.outbox.close(conn, CloseReason::NotServing);
         }
-        self.report_not_kept(count, reason);
+        self.report_not_kept(count, NotKept::Timeout);
     }
 
     /// Closes the connection of a session, if it has one here.

@@ -30,7 +30,7 @@ use crate::write::memory_budget::MemoryGrowth;
 use crate::write::pending::{Origin, Pending};
 use crate::write::prep::Prep;
 use crate::write::submission::{Prepared, Submission};
-use crate::{ConnId, Forwarded, Output, Reconfigure, RequestBatch};
+use crate::{CloseReason, ConnId, Forwarded, Output, Reconfigure, RequestBatch};
 
 impl Peer {
     pub(super) fn client_requests(&mut self, batch: RequestBatch, tree: &DataTree) {
@@ -246,7 +246,12 @@ impl Peer {
         if let Some(session) = self.sessions.of(origin.conn) {
             self.sessions.detach(session);
         }
-        self.outbox.close_unanswered(&origin, tree.last_processed());
+        // A handshake is not counted as a request, so it gets no reply in its place.
+        if origin.op == OpCode::CreateSession {
+            self.outbox.close(origin.conn, CloseReason::NotServing);
+        } else {
+            self.outbox.close_unanswered(&origin, tree.last_processed());
+        }
     }
 
     fn next_zxid(&mut self) -> Option<Zxid> {

@@ -2,11 +2,10 @@
 //!
 //! Invariant: no transaction leaves the queue for the tree before it is committed.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use proto::{SessionId, TxnRecord, Zxid};
 
-use crate::ConnId;
 use crate::ensemble::session_moves::is_move;
 use crate::write::pending::Pending;
 
@@ -115,11 +114,6 @@ impl Pipeline {
     /// Whether a client of this server waits for any item.
     pub(crate) fn owes_reply(&self) -> bool {
         self.queue.iter().any(|pending| pending.origin().is_some())
-    }
-
-    /// The connections that wait for an item.
-    pub(crate) fn owed_connections(&self) -> BTreeSet<ConnId> {
-        self.queue.iter().filter_map(Pending::origin).map(|origin| origin.conn).collect()
     }
 
     /// Whether any item answers a request that this session has sent to this server.
