@@ -77,7 +77,7 @@ fn the_strict_check_fails_with_the_setting_off() {
 
 #[test]
 fn a_follower_that_is_cut_off_holds_only_the_reads_of_the_listed_subtrees() {
-    let ensemble = start_led_by_second(&patient([Ox; 3], "/app/locks, /other"));
+    let ensemble = start_led_by_second(&patient([Ox; 3], "/app/locks,/other"));
     let mut writer = ensemble.client(2).unwrap();
     for path in ["/app", "/app/locks", "/cache"] {
         writer.create(path, b"old", 0).unwrap();
