@@ -14,6 +14,8 @@ const BEFORE_COMMAND_LINE: [&str; 4] =
     ["JAVA_TOOL_OPTIONS", "IBM_JAVA_OPTIONS", "OPENJ9_JAVA_OPTIONS", "JDK_JAVA_OPTIONS"];
 /// The variable that overrides the command line.
 const AFTER_COMMAND_LINE: &str = "_JAVA_OPTIONS";
+/// Makes the JVM skip what it does not know. Its launcher still takes a stray word for the main class.
+const IGNORE_UNRECOGNIZED: &str = "-XX:+IgnoreUnrecognizedVMOptions";
 
 /// One property: its value and where it was set last.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +43,8 @@ pub struct SystemProperties {
     agents: Vec<String>,
     /// The first options that could not be read, and why.
     unreadable: Option<(Origin, String)>,
+    /// The variables with a word that is no option, and the number of the first such word.
+    stray_words: Vec<(&'static str, usize)>,
     /// The working directory, if the options are those of another process.
     other_directory: Option<PathBuf>,
     options_files: Vec<PathBuf>,
@@ -122,7 +126,29 @@ impl SystemProperties {
         }
         self.add_options(arguments.into_iter().map(str::to_owned), &Origin::Argument);
         self.add_jvm_variable(AFTER_COMMAND_LINE, variable(AFTER_COMMAND_LINE));
+        self.refuse_stray_words();
         self
+    }
+
+    /// Fails on a word that is no option wherever Java does. It may be an error message in place of
+    /// the options.
+    fn refuse_stray_words(&mut self) {
+        for (name, number) in std::mem::take(&mut self.stray_words) {
+            let stops_java = match name {
+                // Most JVMs do not read these.
+                "IBM_JAVA_OPTIONS" | "OPENJ9_JAVA_OPTIONS" => false,
+                "JAVA_TOOL_OPTIONS" | AFTER_COMMAND_LINE => {
+                    !self.options.contains_key(IGNORE_UNRECOGNIZED)
+                }
+                _ => true,
+            };
+            if stops_java {
+                // The word is not shown, because it may be part of a secret.
+                let advice = "Remove it, or put quotes around a value with blanks";
+                let reason = format!("word {number} is no option. {advice}");
+                self.fail(&Origin::Environment(name), reason);
+            }
+        }
     }
 
     /// Whether a property is `true`, in any case; anything else is false.
@@ -249,10 +275,13 @@ impl SystemProperties {
             }
         }
         // A command line goes on with a class or a file, but a variable has options only.
-        if let Some(number) = first_non_option(&words).filter(|_| *origin != Origin::Argument) {
-            // The word is not shown, because it may be part of a secret.
-            let advice = "Remove it, or put quotes around a value with blanks";
-            self.fail(origin, format!("word {number} is no option. {advice}"));
+        if let Origin::Environment(name) = origin {
+            let words: Vec<&String> = words.iter().filter(|word| !word.is_empty()).collect();
+            let directory = self.other_directory.clone().unwrap_or_default();
+            let rest = JavaCommand::parse(&words, &directory).application;
+            if !rest.is_empty() {
+                self.stray_words.push((name, words.len().saturating_sub(rest.len()) + 1));
+            }
         }
         self.options.extend(words.iter().map(|word| (word.clone(), origin.clone())));
         self.add_words(words.iter().map(String::as_str), origin);
@@ -341,14 +370,6 @@ impl SystemProperties {
             self.ignored.push(note);
         }
     }
-}
-
-/// The number, from 1, of the first word that Java would take for its main class. It may be an error
-/// message in place of the options.
-fn first_non_option(words: &[String]) -> Option<usize> {
-    let is_value = |at: usize| at > 0 && JavaCommand::takes_value(&words[at - 1]);
-    let is_other = |at: &usize| !words[*at].is_empty() && !words[*at].starts_with('-');
-    (0..words.len()).filter(is_other).find(|at| !is_value(*at)).map(|at| at + 1)
 }
 
 /// One byte that is not UTF-8 must not hide the other options of a variable.

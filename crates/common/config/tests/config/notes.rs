@@ -47,6 +47,26 @@ fn a_word_in_the_flags_that_is_no_option_is_refused() {
 }
 
 #[test]
+fn a_stray_word_is_refused_only_where_it_stops_java() {
+    let is_refused = |name: &str, options: &[String]| {
+        let variable = |asked: &str| (asked == name).then(|| "-Da=b c".to_owned());
+        config::SystemProperties::of_server(variable, options).unreadable_options().is_some()
+    };
+    let lenient = ["-XX:+IgnoreUnrecognizedVMOptions".to_owned()];
+    for (name, by_default, if_lenient) in [
+        ("JVMFLAGS", true, true),
+        ("JDK_JAVA_OPTIONS", true, true),
+        ("JAVA_TOOL_OPTIONS", true, false),
+        ("_JAVA_OPTIONS", true, false),
+        ("IBM_JAVA_OPTIONS", false, false),
+        ("OPENJ9_JAVA_OPTIONS", false, false),
+    ] {
+        assert_eq!(is_refused(name, &[]), by_default, "{name}");
+        assert_eq!(is_refused(name, &lenient), if_lenient, "{name}");
+    }
+}
+
+#[test]
 fn a_misplaced_setting_is_reported_with_its_right_place() {
     assert_eq!(
         notes("jute.maxbuffer=99", &[]),
