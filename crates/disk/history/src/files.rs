@@ -245,7 +245,7 @@ impl LogFiles {
         let Some(start) = self.restored_epoch()?.map(|epoch| Zxid::new(epoch, 0)) else {
             return Ok(false);
         };
-        Ok(skips_epochs(start, position) && !self.knows_txn_between(start, next)?)
+        Ok(start.epoch() < position.epoch() && !self.knows_txn_between(start, next)?)
     }
 
     /// The id of a restored ensemble is a checksum, followed by its first epoch.
