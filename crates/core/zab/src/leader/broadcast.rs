@@ -6,8 +6,9 @@
 
 use proto::{ServerId, Zxid, planted};
 
-use super::machine::{Barrier, Leader, Phase};
+use super::machine::{Leader, Phase};
 use super::peer::{Peer, Stage};
+use super::syncs::Barrier;
 use super::{Ended, LearnerId, Output};
 use crate::PeerMisbehaved;
 use crate::disk::DiskCommand;
@@ -103,9 +104,7 @@ impl Leader {
         let observers = self.learners(|peer| is_alive(peer) && !peer.is_follower());
         while let Some(txn) = self.outstanding.pop_front_if(|txn| txn.zxid <= reached) {
             assert!(self.committed < txn.zxid, "proposals commit in zxid order");
-            while let Some(sync) = self.barriers.pop_front_if(|sync| sync.proposed < txn.zxid) {
-                self.answer_sync(sync);
-            }
+            self.answer_syncs(|_, sync| sync.proposed < txn.zxid);
             self.committed = txn.zxid;
             if self.proposes_config_at(txn.zxid) {
                 self.commit_config(now_ms, txn);
@@ -113,7 +112,7 @@ impl Leader {
                 return self.try_commit(now_ms);
             }
             let is_last = self.outstanding.front().is_none_or(|next| next.zxid > reached)
-                || self.barriers.front().is_some_and(|sync| sync.proposed == txn.zxid);
+                || self.syncs.firsts().any(|sync| sync.proposed == txn.zxid);
             for follower in followers.iter().chain(cumulative.iter().filter(|_| is_last)) {
                 self.send_packet(*follower, FromLeader::Commit { zxid: txn.zxid });
             }
@@ -148,45 +147,50 @@ impl Leader {
             }
         }
         let proposed = self.outstanding.back().map_or(self.committed, |txn| txn.zxid);
-        self.barriers.push_back(Barrier { asker, upto: after.min(proposed), proposed, pongs });
+        self.syncs.push(Barrier { asker, upto: after.min(proposed), proposed, pongs });
         self.try_finish_syncs();
     }
 
     /// A learner that starts serving can confirm pending syncs. The learners pinged first may be
     /// gone.
     pub(super) fn ping_for_syncs(&mut self, learner: LearnerId) {
-        if self.barriers.is_empty() {
+        if self.syncs.is_empty() {
             return;
         }
         self.ping(learner);
         if let Some(peer) = self.peers.get(&learner).filter(|peer| peer.is_follower()) {
-            for barrier in &mut self.barriers {
+            for barrier in self.syncs.iter_mut() {
                 barrier.pongs.insert(learner, peer.pings);
             }
         }
     }
 
     fn try_finish_syncs(&mut self) {
-        while let Some(barrier) = self.barriers.front() {
-            let answered = |learner: &LearnerId, pongs: u64| {
-                barrier.pongs.get(learner).is_some_and(|wanted| pongs >= *wanted)
-            };
-            let mut confirmed =
-                self.is_quorum_with_me(|learner, peer| answered(learner, peer.pongs));
-            planted!(SyncUnconfirmed => confirmed = true);
-            if barrier.upto > self.committed || !confirmed {
-                return;
-            }
-            let sync = self.barriers.pop_front().expect("the loop has found it");
-            self.answer_sync(sync);
-        }
+        self.answer_syncs(|leader, sync| {
+            sync.upto <= leader.committed && leader.is_confirmed(sync)
+        });
     }
 
-    fn answer_sync(&mut self, sync: Barrier) {
-        assert!(sync.upto <= self.committed, "a sync follows the commits before it");
-        match sync.asker {
-            Some(learner) => self.send_packet(learner, FromLeader::Sync),
-            None => self.emit(Output::Synced),
+    fn is_confirmed(&self, sync: &Barrier) -> bool {
+        planted!(SyncUnconfirmed => return true);
+        self.is_quorum_with_me(|learner, peer| {
+            sync.pongs.get(learner).is_some_and(|wanted| peer.pongs >= *wanted)
+        })
+    }
+
+    /// Answers the syncs of each asker up to the first that is not due.
+    fn answer_syncs(&mut self, is_due: impl Fn(&Leader, &Barrier) -> bool) {
+        loop {
+            let Some(asker) = self.syncs.firsts().find(|it| is_due(self, it)).map(|it| it.asker)
+            else {
+                return;
+            };
+            let sync = self.syncs.pop(asker).expect("the loop has found it");
+            assert!(sync.upto <= self.committed, "a sync follows the commits before it");
+            match asker {
+                Some(learner) => self.send_packet(learner, FromLeader::Sync),
+                None => self.emit(Output::Synced),
+            }
         }
     }
 

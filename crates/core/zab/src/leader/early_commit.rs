@@ -33,7 +33,7 @@ impl Leader {
         };
         for learner in self.learners(can_commit) {
             // A follower must not commit anything behind a sync that it waits for.
-            let sync = self.barriers.iter().find(|sync| sync.asker == Some(learner));
+            let sync = self.syncs.first_of(Some(learner));
             let upto = sync.map_or(upto, |sync| sync.upto.min(upto));
             if upto <= self.committed {
                 continue;

@@ -9,6 +9,7 @@ use super::Closed;
 use super::coalesce::coalesce_acks;
 use super::peer::{Identity, Peer, Stage};
 use super::read_barrier::ReadBarrier;
+use super::syncs::Syncs;
 use super::transfer::Handoff;
 use super::{Ended, Input, Item, LearnerId, Output};
 use crate::disk::{DiskCommand, Durable};
@@ -68,7 +69,7 @@ pub struct Leader {
     /// The last zxid that each server has acknowledged, from its ACK of NEWLEADER until it is
     /// synchronized again.
     pub(super) acked: BTreeMap<ServerId, Zxid>,
-    pub(super) barriers: VecDeque<Barrier>,
+    pub(super) syncs: Syncs,
     pub(super) read_barriers: Vec<ReadBarrier>,
     /// Set during a leader transfer.
     pub(super) handoff: Option<Handoff>,
@@ -110,19 +111,6 @@ pub(super) enum Phase {
     /// The epoch is established, and the leader may propose.
     Broadcasting,
     Ended,
-}
-
-/// A pending sync.
-#[derive(Debug, Clone)]
-pub(super) struct Barrier {
-    /// The learner that has forwarded it; `None` is this server.
-    pub(super) asker: Option<LearnerId>,
-    /// What must be committed.
-    pub(super) upto: Zxid,
-    /// The last proposal before it.
-    pub(super) proposed: Zxid,
-    /// How many PINGs each learner must have answered.
-    pub(super) pongs: BTreeMap<LearnerId, u64>,
 }
 
 impl Leader {
@@ -181,7 +169,7 @@ impl Leader {
             announced: BTreeMap::new(),
             outstanding: VecDeque::new(),
             acked: BTreeMap::new(),
-            barriers: VecDeque::new(),
+            syncs: Syncs::default(),
             read_barriers: Vec::new(),
             handoff: None,
             started_ms: now_ms,

@@ -26,6 +26,7 @@ mod peer;
 mod read_barrier;
 mod snapshots;
 mod synchronize;
+mod syncs;
 mod timers;
 mod transfer;
 mod view;

@@ -63,7 +63,7 @@ impl Leader {
 
     /// How many syncs wait for a commit.
     pub fn pending_syncs(&self) -> usize {
-        self.barriers.len()
+        self.syncs.len()
     }
 
     /// When this server began to lead, ms on the clock it was given.

@@ -399,6 +399,18 @@ fn a_sync_waits_for_a_quorum_that_still_follows() {
 }
 
 #[test]
+fn a_sync_does_not_wait_for_that_of_another_server() {
+    let mut script = Script::broadcasting();
+    script.propose(1);
+    script.feed(Input::Sync { asker: Some(A), after: Zxid::new(2, 1) });
+    script.feed(Input::Sync { asker: None, after: Zxid::ZERO });
+    let pong = FromLearner::Ping { zxid: Zxid::new(2, 1), touched: Payload::default() };
+    script.hear(A, pong.clone());
+    assert_eq!(script.hear(A, pong), [Output::Touched(A, Payload::default()), Output::Synced]);
+    assert_eq!(script.leader.pending_syncs(), 1);
+}
+
+#[test]
 fn a_sync_is_answered_between_the_commits_around_it_and_delays_neither() {
     let mut script = Script::broadcasting();
     script.propose(1);
