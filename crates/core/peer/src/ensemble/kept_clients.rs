@@ -106,8 +106,6 @@ pub(crate) struct RoleEnd {
     pub(crate) ended: EndedRole,
     pub(crate) was_serving: bool,
     pub(crate) was_leading: bool,
-    /// Whether the server owes its clients no reply.
-    pub(crate) is_idle: bool,
     /// Whether the server stops after this role.
     pub(crate) is_leaving: bool,
 }
@@ -297,10 +295,10 @@ impl KeptClients {
         if !end.was_serving || end.is_leaving || is_disk_stuck {
             return Err(NotKept::OwnRole);
         }
-        // A leader does not remember the requests of its own clients. If it was cut off, it ends when it
-        // hears of a successor. Otherwise it may be on the minority side, which clients should leave at once.
+        // A leader that was cut off ends when it hears of a successor. One that its followers have left
+        // may be on the minority side, which clients should leave at once.
         let has_successor = is_transfer || end.ended.was_cut_off_leader;
-        if end.was_leading && !(has_successor && end.is_idle) {
+        if end.was_leading && !has_successor {
             return Err(NotKept::OwnRole);
         }
         // In a transfer the leader has named the sessions that are elsewhere.

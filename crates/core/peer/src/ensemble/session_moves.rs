@@ -12,34 +12,41 @@
 //! Invariant: a connection outlives its leader only if the next leader's history has its record, and
 //! no later one of the session. So at most one connection of a session is kept.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, xid};
+use proto::{ErrorCode, OpCode, SessionId, Txn, TxnRecord, Zxid, xid};
 use zab::wire::ForwardedRequest;
 
 use crate::write::submission::{Prepared, Submission};
 use crate::{ConnId, Forwarded, RequestBatch};
 
 /// Syncs that wait for the record of their session's reconnect, and the requests behind them. A
-/// leader answers syncs in order, so there they would hold back those of other sessions.
+/// leader answers the syncs of a server in order, so there they would hold back those of other sessions.
 #[derive(Debug, Default)]
-pub(crate) struct EarlySyncs(BTreeMap<ConnId, RequestBatch>);
+pub(crate) struct EarlySyncs {
+    /// The zxid of the record, and the requests.
+    by_conn: BTreeMap<ConnId, (Zxid, RequestBatch)>,
+    by_record: BTreeSet<(Zxid, ConnId)>,
+}
 
 impl EarlySyncs {
-    pub(crate) fn holds(&self, conn: ConnId) -> bool {
-        self.0.contains_key(&conn)
+    /// The record for which the requests of a connection are held.
+    pub(crate) fn awaited_by(&self, conn: ConnId) -> Option<Zxid> {
+        self.by_conn.get(&conn).map(|(record, _)| *record)
     }
 
-    pub(crate) fn hold(&mut self, request: Forwarded, body: &[u8]) {
-        self.0.entry(request.conn).or_default().push(request, body);
+    pub(crate) fn hold(&mut self, record: Zxid, request: Forwarded, body: &[u8]) {
+        self.by_record.insert((record, request.conn));
+        let (_, held) =
+            self.by_conn.entry(request.conn).or_insert((record, RequestBatch::default()));
+        held.push(request, body);
     }
 
-    pub(crate) fn connections(&self) -> impl Iterator<Item = ConnId> {
-        self.0.keys().copied()
-    }
-
-    pub(crate) fn take(&mut self, conn: ConnId) -> RequestBatch {
-        self.0.remove(&conn).unwrap_or_default()
+    /// Takes the requests of a connection whose record is at or before `decided`.
+    pub(crate) fn pop_due(&mut self, decided: Zxid) -> Option<RequestBatch> {
+        self.by_record.first().filter(|(record, _)| *record <= decided)?;
+        let (_, conn) = self.by_record.pop_first()?;
+        self.by_conn.remove(&conn).map(|(_, held)| held)
     }
 }
 

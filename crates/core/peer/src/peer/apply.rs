@@ -28,7 +28,7 @@ impl Peer {
         {
             left = left.saturating_sub(next.cost());
             match next {
-                Pending::Txn { record, origin } => {
+                Pending::Txn { record, origin, .. } => {
                     self.read_barriers.on_commit(&record);
                     let origin = origin.or_else(|| self.answered_here(&record, tree, watches));
                     self.apply_txn(&record, origin, tree, watches);

@@ -107,7 +107,8 @@ impl Peer {
             return self.forward_to_leader(origin, &timeout_ms.to_be_bytes(), None);
         }
         let what = Prepared::Txn(Txn::CreateSession { timeout_ms });
-        self.propose(tree, Submission::of(&origin, &[], what));
+        let request = origin.for_leader(&timeout_ms.to_be_bytes(), None);
+        self.propose(tree, Submission::of(&origin, Some(request), &[], what));
     }
 
     /// Whether `zxid` is from an earlier epoch, whose commits are all here. A read-only server may

@@ -114,7 +114,6 @@ impl Peer {
             ended: member.ended_role(),
             was_serving: role.is_serving(),
             was_leading: self.is_leading(),
-            is_idle: self.is_idle(),
             is_leaving: member.is_leaving(),
         };
         let now_ms = self.now.monotonic_ms;
@@ -127,6 +126,9 @@ impl Peer {
     }
 
     fn begin_pause(&mut self, mut pause: Pause) {
+        if self.is_leading() {
+            self.queue_own_requests();
+        }
         for session in self.sessions.connected_with_changed_timeout() {
             self.close_kept_session(session, NotKept::TimeoutChanged);
         }
@@ -156,11 +158,7 @@ impl Peer {
         };
         let mut count = 0;
         for conn in overdue {
-            if let Some(session) = self.sessions.of(conn)
-                && self.sessions.detach(session).is_some()
-            {
-                count += 1;
-            }
+            count += usize::from(self.sessions.detach_connection(conn));
             self.outbox.close(conn, CloseReason::NotServing);
         }
         self.report_not_kept(count, NotKept::Timeout);

@@ -14,6 +14,7 @@ mod apply;
 mod clients;
 mod leader_change;
 mod out_of_contact;
+mod own_requests;
 mod requests;
 mod roles;
 

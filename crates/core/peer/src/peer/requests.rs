@@ -12,9 +12,9 @@ use tree::DataTree;
 use zab::leader::{Closed, LearnerId};
 use zab::member::Member;
 use zab::wire::ForwardedRequest;
-use zab::{leader, learner, member};
+use zab::{Epoch, leader, learner, member};
 
-use super::{Authority, Peer};
+use super::{Authority, Ensemble, Peer};
 use crate::clickhouse::{RemovalBudget, decode_forwarded};
 use crate::ensemble::leading::EarlyRequest;
 use crate::ensemble::learning::SyncOrigin;
@@ -64,32 +64,34 @@ impl Peer {
     /// Holds a sync that comes before the record of its session's reconnect is committed, and the
     /// connection's requests behind it. Returns whether it has.
     fn hold_early_sync(&mut self, request: &Forwarded, body: &[u8]) -> bool {
-        let is_early = request.op == OpCode::Sync && self.awaits_move_record(request.conn);
-        let Some(ensemble) = &mut self.ensemble else { return false };
-        let is_held = is_early || ensemble.early_syncs.holds(request.conn);
-        if is_held {
-            ensemble.early_syncs.hold(request.clone(), body);
-        }
-        is_held
-    }
-
-    fn awaits_move_record(&self, conn: ConnId) -> bool {
-        let connected_at = self.sessions.of(conn).and_then(|it| self.sessions.connected_at(it));
-        connected_at.is_some_and(|zxid| zxid > self.committed_upto())
-    }
-
-    /// Submits the held requests whose reconnect is committed, or whose connection has ended.
-    pub(super) fn release_early_syncs(&mut self, tree: &DataTree) {
-        let Some(ensemble) = self.ensemble.as_deref().filter(|it| !it.holds_clients()) else {
-            return;
+        let Some(ensemble) = &self.ensemble else { return false };
+        let awaited = match ensemble.early_syncs.awaited_by(request.conn) {
+            None if request.op == OpCode::Sync => self.uncommitted_move_record(request.conn),
+            awaited => awaited,
         };
-        let connections = ensemble.early_syncs.connections();
-        let due: Vec<ConnId> = connections.filter(|it| !self.awaits_move_record(*it)).collect();
-        if due.is_empty() {
+        let Some(record) = awaited else { return false };
+        self.ensemble_mut().early_syncs.hold(record, request.clone(), body);
+        true
+    }
+
+    fn uncommitted_move_record(&self, conn: ConnId) -> Option<Zxid> {
+        let connected_at = self.sessions.connected_at(self.sessions.of(conn)?)?;
+        (connected_at > self.decided_upto()).then_some(connected_at)
+    }
+
+    /// Each transaction up to here is committed, or was lost with an earlier leader.
+    fn decided_upto(&self) -> Zxid {
+        self.committed_upto().max(self.current_epoch().map_or(Zxid::ZERO, Epoch::start))
+    }
+
+    /// Submits the held requests whose reconnect is committed or lost. In the latter case, their
+    /// connection has been closed.
+    pub(super) fn release_early_syncs(&mut self, tree: &DataTree) {
+        if self.ensemble.as_deref().is_none_or(Ensemble::holds_clients) {
             return;
         }
-        for conn in due {
-            let batch = self.ensemble_mut().early_syncs.take(conn);
+        let decided = self.decided_upto();
+        while let Some(batch) = self.ensemble_mut().early_syncs.pop_due(decided) {
             self.client_requests(batch, tree);
         }
         self.drain_member_outputs(tree);
@@ -196,7 +198,8 @@ impl Peer {
             Err(_) => Prepared::Refused(ErrorCode::MarshallingError),
         };
         let ids: Arc<[_]> = request.ids;
-        self.propose(tree, Submission::of(&origin, &ids, what));
+        let kept = self.ensemble.is_some().then(|| origin.for_leader(body, Some(ids.clone())));
+        self.propose(tree, Submission::of(&origin, kept, &ids, what));
         if request.op == OpCode::CloseSession {
             self.sessions.set_closing(request.session);
         }
@@ -218,7 +221,7 @@ impl Peer {
 
     /// Assigns the next zxid to the request, as a transaction or as an error.
     pub(super) fn propose(&mut self, tree: &DataTree, submission: Submission<'_>) {
-        let Submission { session, cxid, owner, origin, ids, what } = submission;
+        let Submission { session, cxid, owner, origin, request, ids, what } = submission;
         let Some(zxid) = self.next_zxid() else { return self.drop_request(origin, tree) };
         self.outstanding.begin(tree);
         let unreadable = what.unreadable_error();
@@ -237,15 +240,13 @@ impl Peer {
         }
         self.outstanding.keep();
         self.memory.proposed(zxid, growth);
-        self.pipeline.push(Pending::Txn { record, origin });
+        self.pipeline.push(Pending::Txn { record, origin, request: request.map(Box::new) });
     }
 
     /// A leader that has just stepped down proposes nothing. The connection must not go on with a gap.
     fn drop_request(&mut self, origin: Option<Origin>, tree: &DataTree) {
         let Some(origin) = origin else { return };
-        if let Some(session) = self.sessions.of(origin.conn) {
-            self.sessions.detach(session);
-        }
+        self.sessions.detach_connection(origin.conn);
         // A handshake is not counted as a request, so it gets no reply in its place.
         if origin.op == OpCode::CreateSession {
             self.outbox.close(origin.conn, CloseReason::NotServing);
@@ -419,7 +420,15 @@ impl Peer {
         let ids = request.ids();
         self.propose(
             tree,
-            Submission { session, cxid: request.cxid(), owner, origin: None, ids, what },
+            Submission {
+                session,
+                cxid: request.cxid(),
+                owner,
+                origin: None,
+                request: None,
+                ids,
+                what,
+            },
         );
         if op == Some(OpCode::CloseSession) {
             self.sessions.set_closing(session);
@@ -472,16 +481,11 @@ impl Peer {
         body: &[u8],
         ids: Option<&Arc<[Id]>>,
     ) {
-        let Origin { session, xid, op, .. } = origin;
-        if op == OpCode::Sync {
+        let session = origin.session;
+        if origin.op == OpCode::Sync {
             self.expect_learning().sync_forwarded(SyncOrigin::Client(session));
         }
-        let request = if origin.plan.is_some() {
-            let wrapped = crate::clickhouse::wrap(op, body);
-            ForwardedRequest::new(session, xid, OpCode::Multi.code(), &wrapped, ids.cloned())
-        } else {
-            ForwardedRequest::new(session, xid, op.code(), body, ids.cloned())
-        };
+        let request = origin.for_leader(body, ids.cloned());
         // An observer gets the record of a move after it has accepted the connection.
         let connected_at = self.sessions.connected_at(session).unwrap_or(Zxid::ZERO);
         let behind = self.last_proposed().max(connected_at);

@@ -328,7 +328,7 @@ impl Peer {
             && let Some(record) = learning.take_received(txn.zxid)
             && !ensemble.history.is_staging()
         {
-            self.pipeline.push(Pending::Txn { record, origin: None });
+            self.pipeline.push(Pending::txn(record));
         }
         self.snapshots.logged(txn.record.len());
         self.log.share(txn.zxid, txn.record);

@@ -381,6 +381,16 @@ impl Sessions {
         Some(conn)
     }
 
+    /// Takes a connection from its session. Returns whether it had one.
+    pub(crate) fn detach_connection(&mut self, conn: ConnId) -> bool {
+        self.of(conn).and_then(|session| self.detach(session)).is_some()
+    }
+
+    /// Whether the session has a connection to this server.
+    pub(crate) fn is_connected(&self, id: SessionId) -> bool {
+        self.by_id.get(&id).is_some_and(|session| session.conn.is_some())
+    }
+
     /// Sets the connection that the session has left, and returns the one before.
     pub(crate) fn replace_left(&mut self, id: SessionId, conn: Option<ConnId>) -> Option<ConnId> {
         std::mem::replace(&mut self.by_id.get_mut(&id)?.left, conn)

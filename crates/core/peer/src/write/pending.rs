@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use proto::{ErrorCode, Id, OpCode, SessionId, Txn, TxnRecord, Zxid};
+use zab::wire::ForwardedRequest;
 
 use crate::clickhouse::PlanId;
 use crate::{ConnId, Connect, Forwarded};
@@ -10,8 +11,9 @@ use crate::{ConnId, Connect, Forwarded};
 /// An item of the request pipeline.
 #[derive(Debug)]
 pub(crate) enum Pending {
-    /// Waits until it is committed. `origin` gets the reply.
-    Txn { record: TxnRecord, origin: Option<Origin> },
+    /// Waits until it is committed. `origin` gets the reply. A leader keeps the `request` of its own
+    /// client, in case another leader has to take it.
+    Txn { record: TxnRecord, origin: Option<Origin>, request: Option<Box<ForwardedRequest>> },
     /// A read that waits for the earlier items.
     Read { origin: Origin, ids: Arc<[Id]>, body: Box<[u8]> },
     /// A sync on a leader, which also waits until a quorum has confirmed that it still leads.
@@ -23,6 +25,11 @@ pub(crate) enum Pending {
 }
 
 impl Pending {
+    /// A transaction that this server has not made for a client of its own.
+    pub(crate) fn txn(record: TxnRecord) -> Self {
+        Pending::Txn { record, origin: None, request: None }
+    }
+
     /// The transaction, if this item is one.
     pub(crate) fn record(&self) -> Option<&TxnRecord> {
         match self {
@@ -97,6 +104,16 @@ impl Origin {
     pub(crate) fn request(&self, ids: Arc<[Id]>) -> Forwarded {
         let Origin { conn, session, xid, op, received_us, has_read_features, .. } = *self;
         Forwarded { conn, session, xid, op, ids, has_read_features, received_us, body: 0..0 }
+    }
+
+    /// The request as a leader takes it.
+    pub(crate) fn for_leader(&self, body: &[u8], ids: Option<Arc<[Id]>>) -> ForwardedRequest {
+        let Origin { session, xid, op, .. } = *self;
+        if self.plan.is_some() {
+            let wrapped = crate::clickhouse::wrap(op, body);
+            return ForwardedRequest::new(session, xid, OpCode::Multi.code(), &wrapped, ids);
+        }
+        ForwardedRequest::new(session, xid, op.code(), body, ids)
     }
 
     /// A handshake is answered as a request for a session.

@@ -44,7 +44,7 @@ impl Pipeline {
     /// Puts the undecided transactions of a reloaded log ahead of those that have arrived since.
     pub(crate) fn prepend(&mut self, undecided: Vec<TxnRecord>) {
         for record in undecided.into_iter().rev() {
-            self.queue.push_front(Pending::Txn { record, origin: None });
+            self.queue.push_front(Pending::txn(record));
         }
     }
 
@@ -78,8 +78,9 @@ impl Pipeline {
     pub(crate) fn role_ended(&mut self) {
         self.confirmed_syncs = 0;
         self.queue.retain_mut(|pending| match pending {
-            Pending::Txn { origin, .. } => {
+            Pending::Txn { origin, request, .. } => {
                 *origin = None;
+                *request = None;
                 true
             }
             _ => false,
@@ -119,6 +120,11 @@ impl Pipeline {
     /// Whether any item answers a request that this session has sent to this server.
     pub(crate) fn owes_reply_to(&self, session: SessionId) -> bool {
         self.queue.iter().filter_map(Pending::origin).any(|origin| origin.session == session)
+    }
+
+    /// Takes all items, in order.
+    pub(crate) fn take_all(&mut self) -> VecDeque<Pending> {
+        std::mem::take(self).queue
     }
 
     /// The waiting transactions, in order.

@@ -1,6 +1,7 @@
 //! A write on its way to a zxid: who has asked for it, and what its transaction is made of.
 
 use proto::{ErrorCode, Id, Request, SessionId, Txn};
+use zab::wire::ForwardedRequest;
 
 use crate::sessions::table::Owner;
 use crate::write::pending::Origin;
@@ -14,6 +15,8 @@ pub(crate) struct Submission<'a> {
     pub(crate) owner: Owner,
     /// The recipient of the reply, if it is a client of this server.
     pub(crate) origin: Option<Origin>,
+    /// What that client has asked, if this server leads an ensemble.
+    pub(crate) request: Option<ForwardedRequest>,
     /// The client's authenticated identities.
     pub(crate) ids: &'a [Id],
     pub(crate) what: Prepared<'a>,
@@ -44,13 +47,26 @@ impl Prepared<'_> {
 
 impl<'a> Submission<'a> {
     /// A submission by a client of this server.
-    pub(crate) fn of(origin: &Origin, ids: &'a [Id], what: Prepared<'a>) -> Self {
+    pub(crate) fn of(
+        origin: &Origin,
+        request: Option<ForwardedRequest>,
+        ids: &'a [Id],
+        what: Prepared<'a>,
+    ) -> Self {
         let Origin { session, xid: cxid, .. } = *origin;
-        Submission { session, cxid, owner: Owner::Here, origin: Some(*origin), ids, what }
+        Submission { session, cxid, owner: Owner::Here, origin: Some(*origin), request, ids, what }
     }
 
     /// A submission by the server itself.
     pub(crate) fn by_server(session: SessionId, what: Prepared<'a>) -> Self {
-        Submission { session, cxid: 0, owner: Owner::Here, origin: None, ids: &[], what }
+        Submission {
+            session,
+            cxid: 0,
+            owner: Owner::Here,
+            origin: None,
+            request: None,
+            ids: &[],
+            what,
+        }
     }
 }

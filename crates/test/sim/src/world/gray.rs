@@ -151,7 +151,7 @@ impl World {
         let mut timeout_ms = 15_000 + 60 * self.knobs.tick_ms;
         if gray == Gray::SmallMtu {
             // A large request that is stuck on its way to the leader holds up one follower. That is no
-            // quorum, so each costs `syncLimit`, as in Java.
+            // quorum, so each costs `syncLimit`.
             let limits = zab::Limits { tick_ms: self.knobs.tick_ms, ..Default::default() };
             timeout_ms += 30 * limits.sync_ms();
         }

@@ -270,7 +270,7 @@ impl World {
         }
     }
 
-    /// Whether a server has the expected tree and no orphaned watch.
+    /// Whether a server has the expected tree, and no orphaned request or watch.
     fn is_equal(&self, id: ServerId, tree: &DataTree) -> Result<(), (&'static str, String)> {
         let Some(server) = &self.machines[&id].server else { return Ok(()) };
         let have = (server.tree.last_processed(), server.tree.digest());
@@ -278,6 +278,10 @@ impl World {
         if have != wanted {
             let what = format!("server {id} ends with {have:?} instead of {wanted:?}");
             return Err(("T1 determinism", what));
+        }
+        if !server.leaving.is_empty() {
+            let what = format!("server {id} still counts requests of {:?}", server.leaving);
+            return Err(("W8 no leak", what));
         }
         let is_nobody = |watcher: &WatcherId| !server.client_conns.contains_key(&ConnId(watcher.0));
         let mut listing = WatchListing::default();
