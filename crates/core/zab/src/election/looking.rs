@@ -6,7 +6,7 @@ use proto::{ServerId, Zxid};
 
 use super::vote::{Ballot, HistoryEnd, Vote};
 use crate::ServerState;
-use membership::quorum::Quorums;
+use membership::quorum::{Quorums, Verifier};
 
 /// One search for a leader.
 #[derive(Debug, Clone)]
@@ -26,6 +26,8 @@ pub(super) struct Looking {
     received: BTreeMap<ServerId, Ballot>,
     /// Votes of servers that have a leader, from any round.
     settled: BTreeMap<ServerId, Ballot>,
+    /// The server list that each leader reports, where lists are changed by restarts.
+    pub(super) lists_of_leaders: BTreeMap<ServerId, Verifier>,
     /// The backoff before votes are resent, ms.
     pub(super) interval_ms: i64,
     /// When votes are resent.
@@ -66,6 +68,7 @@ impl Looking {
             has_voided_round: false,
             received: BTreeMap::new(),
             settled: BTreeMap::new(),
+            lists_of_leaders: BTreeMap::new(),
             interval_ms: 0,
             notify_at_ms: 0,
             ask_at_ms: None,
@@ -206,6 +209,9 @@ impl Looking {
     /// Whether enough servers follow `leader`. To join another server, a quorum of the committed
     /// configuration suffices: the proposed one may never have reached the others, and its voters
     /// may be observing. Java waits for them.
+    ///
+    /// While a list grows by restarts, this server may need itself for a quorum of its longer list.
+    /// It counts itself if the leader lists it as a voter, and is followed by a quorum of that list.
     fn is_followed(
         &self,
         quorums: &Quorums,
@@ -213,10 +219,12 @@ impl Looking {
         supports: impl Fn(ServerId) -> bool,
     ) -> bool {
         if leader == self.me {
-            quorums.is_quorum(supports)
-        } else {
-            quorums.committed().is_quorum(supports)
+            return quorums.is_quorum(supports);
         }
+        let is_backed = |list: &Verifier| list.is_voter(self.me) && list.is_quorum(&supports);
+        let counts_itself =
+            self.may_vote && self.lists_of_leaders.get(&leader).is_some_and(is_backed);
+        quorums.committed().is_quorum(|it| supports(it) || (counts_itself && it == self.me))
     }
 
     /// Whether the leader of `vote` itself reports LEADING; this server can only be the one if the
@@ -281,8 +289,6 @@ fn own_vote(me: ServerId, history_end: Option<HistoryEnd>, voter: bool, round: i
 
 #[cfg(test)]
 mod tests {
-    use membership::quorum::Verifier;
-
     use super::*;
 
     #[test]

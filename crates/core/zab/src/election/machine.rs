@@ -10,6 +10,7 @@ use super::{Input, Output, Settings};
 use crate::ServerState;
 use crate::oracle::Oracle;
 use crate::wire::{ConfigText, Notification};
+use membership::Configuration;
 use membership::quorum::Quorums;
 
 /// One server's election state, kept across all rounds. See the [module](super).
@@ -340,6 +341,12 @@ impl Election {
         }
         if notification.zxid != NOTHING_LOADED {
             self.oracle.saw_other_voter(now_ms);
+        }
+        if leads
+            && !takes_configs
+            && let Some(Ok(list)) = notification.config.as_ref().map(Configuration::read)
+        {
+            looking.lists_of_leaders.insert(from, list.verifier().clone());
         }
         let step = if self.quorums.is_voter(notification.leader) {
             if trusts_leader {

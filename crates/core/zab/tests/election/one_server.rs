@@ -57,6 +57,31 @@ fn a_dead_leader_is_not_elected_by_its_followers() {
     assert_eq!(decided(&got), Some((ServerState::Following, 3, 1)));
 }
 
+#[test]
+fn a_voter_with_a_longer_list_joins_a_leader_that_lists_it_and_has_a_quorum() {
+    let joins = |own_count, leaders_list: &[i64], followers: &[i64]| {
+        let config = ConfigText::new("version=0");
+        let mut election =
+            Election::new(ServerId(1), Settings::default(), voters(own_count), config);
+        election.handle(0, Input::Start { history_end: history_end(1, 5) });
+        let line = |id| format!("server.{id}=zk{id}:2888:3888:participant\n");
+        let list = leaders_list.iter().map(line).collect::<String>() + "version=0";
+        let config = Some(ConfigText::new(&list));
+        let leading = Notification { config, ..vote(ServerState::Leading, 3, 7) };
+        let mut got = tell(&mut election, 3, leading);
+        for follower in followers {
+            got.extend(tell(&mut election, *follower, vote(ServerState::Following, 3, 7)));
+        }
+        decided(&got) == Some((ServerState::Following, 3, 7))
+    };
+    assert!(joins(4, &[1, 2, 3], &[2]));
+    assert!(joins(5, &[1, 2, 3], &[2]));
+    assert!(!joins(4, &[1, 2, 3, 4], &[2]), "the leader has no quorum of its own list");
+    assert!(!joins(3, &[1, 2, 3], &[]), "nobody follows the leader");
+    assert!(!joins(3, &[3], &[]), "the leader does not list this server");
+    assert!(!joins(7, &[1, 2, 3], &[2]), "the three are no quorum of this server's list");
+}
+
 /// ZOOKEEPER-1514: a server that others follow in an older round does not lead in that round.
 #[test]
 fn nobody_leads_in_a_round_that_is_over() {
