@@ -14,8 +14,10 @@ const BEFORE_COMMAND_LINE: [&str; 4] =
     ["JAVA_TOOL_OPTIONS", "IBM_JAVA_OPTIONS", "OPENJ9_JAVA_OPTIONS", "JDK_JAVA_OPTIONS"];
 /// The variable that overrides the command line.
 const AFTER_COMMAND_LINE: &str = "_JAVA_OPTIONS";
-/// Makes the JVM skip what it does not know. Its launcher still takes a stray word for the main class.
-const IGNORE_UNRECOGNIZED: &str = "-XX:+IgnoreUnrecognizedVMOptions";
+/// Variables that the JVM reads itself. The others go through its launcher.
+const READ_BY_JVM: [&str; 2] = ["JAVA_TOOL_OPTIONS", AFTER_COMMAND_LINE];
+/// Variables that most JVMs do not read, so that nothing in them stops Java.
+const READ_BY_OPENJ9: [&str; 2] = ["IBM_JAVA_OPTIONS", "OPENJ9_JAVA_OPTIONS"];
 
 /// One property: its value and where it was set last.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,8 +45,10 @@ pub struct SystemProperties {
     agents: Vec<String>,
     /// The first options that could not be read, and why.
     unreadable: Option<(Origin, String)>,
-    /// The variables with a word that is no option, and the number of the first such word.
-    stray_words: Vec<(&'static str, usize)>,
+    /// The first word that the JVM would not recognize as an option, and the message for it.
+    unrecognized: Option<(Origin, String)>,
+    /// `-XX:+IgnoreUnrecognizedVMOptions`.
+    ignores_unrecognized: bool,
     /// The working directory, if the options are those of another process.
     other_directory: Option<PathBuf>,
     options_files: Vec<PathBuf>,
@@ -126,29 +130,12 @@ impl SystemProperties {
         }
         self.add_options(arguments.into_iter().map(str::to_owned), &Origin::Argument);
         self.add_jvm_variable(AFTER_COMMAND_LINE, variable(AFTER_COMMAND_LINE));
-        self.refuse_stray_words();
-        self
-    }
-
-    /// Fails on a word that is no option wherever Java does. It may be an error message in place of
-    /// the options.
-    fn refuse_stray_words(&mut self) {
-        for (name, number) in std::mem::take(&mut self.stray_words) {
-            let stops_java = match name {
-                // Most JVMs do not read these.
-                "IBM_JAVA_OPTIONS" | "OPENJ9_JAVA_OPTIONS" => false,
-                "JAVA_TOOL_OPTIONS" | AFTER_COMMAND_LINE => {
-                    !self.options.contains_key(IGNORE_UNRECOGNIZED)
-                }
-                _ => true,
-            };
-            if stops_java {
-                // The word is not shown, because it may be part of a secret.
-                let advice = "Remove it, or put quotes around a value with blanks";
-                let reason = format!("word {number} is no option. {advice}");
-                self.fail(&Origin::Environment(name), reason);
-            }
+        if let Some((origin, reason)) = self.unrecognized.take()
+            && !self.ignores_unrecognized
+        {
+            self.fail(&origin, reason);
         }
+        self
     }
 
     /// Whether a property is `true`, in any case; anything else is false.
@@ -261,6 +248,15 @@ impl SystemProperties {
                 None => launched.push(option),
             }
         }
+        match origin {
+            Origin::Environment(name) if READ_BY_OPENJ9.contains(name) => {}
+            Origin::Environment(name) if READ_BY_JVM.contains(name) => {
+                self.note_unrecognized(&launched, origin, "");
+            }
+            Origin::Environment(_) => self.refuse_main_class(&launched, origin),
+            // A command line goes on with a class or a file.
+            _ => {}
+        }
         let mut words = Vec::new();
         for option in launched {
             let Some(path) = option.strip_prefix("-XX:VMOptionsFile=") else {
@@ -268,23 +264,36 @@ impl SystemProperties {
                 continue;
             };
             match jvm_options::split_jvm_options(&self.read_file(path, origin)) {
-                Some(from_file) => words.extend(from_file),
+                Some(from_file) => {
+                    self.note_unrecognized(&from_file, origin, &format!(" of {path:?}"));
+                    words.extend(from_file);
+                }
                 None => {
                     self.fail(origin, format!("Unmatched quote in {path:?}. Close it or remove it"))
                 }
             }
         }
         // A command line goes on with a class or a file, but a variable has options only.
-        if let Origin::Environment(name) = origin {
-            let words: Vec<&String> = words.iter().filter(|word| !word.is_empty()).collect();
-            let directory = self.other_directory.clone().unwrap_or_default();
-            let rest = JavaCommand::parse(&words, &directory).application;
-            if !rest.is_empty() {
-                self.stray_words.push((name, words.len().saturating_sub(rest.len()) + 1));
-            }
-        }
         self.options.extend(words.iter().map(|word| (word.clone(), origin.clone())));
         self.add_words(words.iter().map(String::as_str), origin);
+    }
+
+    /// Fails on a word that the launcher would take for the main class.
+    fn refuse_main_class(&mut self, words: &[String], origin: &Origin) {
+        // An empty word is skipped like any option.
+        let args = words.iter().map(|word| if word.is_empty() { "-" } else { word });
+        let directory = self.other_directory.clone().unwrap_or_default();
+        let rest = JavaCommand::parse(args, &directory).application;
+        if !rest.is_empty() {
+            self.fail(origin, no_option(words.len().saturating_sub(rest.len()), ""));
+        }
+    }
+
+    /// Notes a word that is no option for the JVM. A later option may tell the JVM to skip it.
+    fn note_unrecognized(&mut self, words: &[String], origin: &Origin, place: &str) {
+        if let Some(at) = words.iter().position(|word| !word.is_empty() && !word.starts_with('-')) {
+            self.unrecognized.get_or_insert((origin.clone(), no_option(at, place)));
+        }
     }
 
     /// The text of an options file. It is empty after a failure, which is recorded.
@@ -317,6 +326,11 @@ impl SystemProperties {
     fn add_words<'a>(&mut self, words: impl IntoIterator<Item = &'a str>, origin: &Origin) {
         let mut words = words.into_iter().peekable();
         while let Some(word) = words.next() {
+            match word {
+                "-XX:+IgnoreUnrecognizedVMOptions" => self.ignores_unrecognized = true,
+                "-XX:-IgnoreUnrecognizedVMOptions" => self.ignores_unrecognized = false,
+                _ => {}
+            }
             if let Some(definition) = word.strip_prefix("-D") {
                 if !definition.contains('=') {
                     self.bare.push(definition.to_owned());
@@ -370,6 +384,15 @@ impl SystemProperties {
             self.ignored.push(note);
         }
     }
+}
+
+/// The message for a word that stops Java too, such as an error message in place of the options. The
+/// word is not shown, because it may be part of a secret.
+fn no_option(index: usize, place: &str) -> String {
+    let number = index + 1;
+    format!(
+        "word {number}{place} is no option. Remove it, or put quotes around a value with blanks"
+    )
 }
 
 /// One byte that is not UTF-8 must not hide the other options of a variable.

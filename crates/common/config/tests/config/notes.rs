@@ -64,6 +64,22 @@ fn a_stray_word_is_refused_only_where_it_stops_java() {
         assert_eq!(is_refused(name, &[]), by_default, "{name}");
         assert_eq!(is_refused(name, &lenient), if_lenient, "{name}");
     }
+    let strict_again = [lenient[0].clone(), lenient[0].replace('+', "-")];
+    assert!(is_refused("JAVA_TOOL_OPTIONS", &strict_again));
+}
+
+#[test]
+fn a_stray_word_in_an_options_file_is_judged_as_the_jvm_does() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("options");
+    std::fs::write(&file, "-Da=b c").unwrap();
+    let refusal = |other: &str| {
+        let flags = format!("-XX:VMOptionsFile={} {other}", file.display());
+        let properties = config::SystemProperties::new(None, Some(&flags), []);
+        properties.unreadable_options().map(|(_, reason)| reason.to_owned())
+    };
+    assert!(refusal("").unwrap().starts_with(&format!("word 2 of {file:?} is no option")));
+    assert_eq!(refusal("-XX:+IgnoreUnrecognizedVMOptions"), None);
 }
 
 #[test]
