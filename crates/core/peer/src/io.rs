@@ -220,6 +220,8 @@ pub enum Output {
     },
     /// Connect to those voters that there is no election connection to.
     Reconnect,
+    /// This server was cut off: replace the election connections that have been silent.
+    RenewElectionLinks,
     /// See [`zab::member::Output::Confirm`].
     Confirm(ServerId),
     /// This server was elected: listen for learners.

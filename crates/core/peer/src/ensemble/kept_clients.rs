@@ -295,10 +295,9 @@ impl KeptClients {
         if !end.was_serving || end.is_leaving || is_disk_stuck {
             return Err(NotKept::OwnRole);
         }
-        // A leader that was cut off ends when it hears of a successor. One that its followers have left
-        // may be on the minority side, which clients should leave at once.
-        let has_successor = is_transfer || end.ended.was_cut_off_leader;
-        if end.was_leading && !has_successor {
+        // A leader that was cut off ends early only when the others reach it again. One that its followers
+        // have left may be on the minority side, which clients should leave at once.
+        if end.was_leading && !is_transfer && !end.ended.was_cut_off_leader {
             return Err(NotKept::OwnRole);
         }
         // In a transfer the leader has named the sessions that are elsewhere.
@@ -322,8 +321,8 @@ impl KeptClients {
             epoch: ended.epoch,
             contact_ms,
             until_ms: leader_due_ms.min(contact_ms.saturating_add(self.sync_ms)),
-            // A transfer needs no votes.
-            quorum_due_ms: if is_transfer { None } else { Some(quorum_due_ms) },
+            // A transfer needs no votes, and a leader that was cut off first has to connect again.
+            quorum_due_ms: (!is_transfer && !ended.was_cut_off_leader).then_some(quorum_due_ms),
             deadlines: BTreeSet::new(),
             accepts_new: is_transfer,
             is_transfer,

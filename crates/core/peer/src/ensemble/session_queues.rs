@@ -19,7 +19,7 @@ use zab::wire::ForwardedRequest;
 use super::session_moves::is_refused_as_moved;
 use crate::write::pending::{Origin, Pending};
 
-/// The unanswered requests of a learner's clients.
+/// The unanswered requests of the clients of a learner, or of a leader whose role has ended.
 #[derive(Debug, Default)]
 pub(crate) struct SessionQueues {
     /// Requests in the order of their session, from the first that waits for the leader on.

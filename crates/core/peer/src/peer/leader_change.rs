@@ -94,6 +94,9 @@ impl Peer {
 
     /// Only transactions outlive a role, and the clients that are kept.
     pub(super) fn end_role(&mut self) {
+        if self.is_leading() && self.ensemble().member.ended_role().was_cut_off_leader {
+            self.emit(Output::RenewElectionLinks);
+        }
         self.pause_clients();
         self.pipeline.role_ended();
         self.outstanding = Outstanding::new(self.settings.digest);

@@ -19,9 +19,7 @@ impl Peer {
             |(_, timeout_ms): &(_, i32)| lasted_ms >= i64::from(*timeout_ms) / TIMEOUT_DIVISOR;
         let due: Vec<_> = self.sessions.connections().filter(is_due).collect();
         for (conn, _) in &due {
-            if let Some(session) = self.sessions.of(*conn) {
-                self.sessions.detach(session);
-            }
+            self.sessions.detach_connection(*conn);
             self.outbox.close(*conn, CloseReason::NotServing);
         }
         self.report_not_kept(due.len(), NotKept::Timeout);

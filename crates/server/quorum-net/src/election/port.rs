@@ -88,6 +88,12 @@ impl ElectionPort {
         self.context.peers().iter().for_each(|peer| peer.want_link());
     }
 
+    /// Replaces the connections that have been silent. Call it after an outage of the network: a
+    /// connection that has survived it may wait for seconds until TCP retransmits.
+    pub fn renew_silent_links(&self) {
+        self.context.peers().iter().for_each(|peer| peer.renew_link());
+    }
+
     /// Ends the backoff between connection attempts to every member. Call it before a search for a
     /// leader: a voter that has restarted does not contact observers, and may be the next leader.
     pub fn reset_backoff(&self) {
