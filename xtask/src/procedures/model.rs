@@ -177,6 +177,16 @@ impl Model {
         observation.serves(id) && self.is_quorum(id, serving.count())
     }
 
+    /// Whether this is a Java server with a longer list than the leader's, of which too few others
+    /// serve. Java does not count itself, so it joins no such leader of either kind.
+    pub fn is_java_ahead_of_leader(&self, id: MyId, observation: &Observation) -> bool {
+        let voters = self.voters_of(id);
+        let serving = voters.iter().filter(|voter| observation.serves(**voter));
+        self.servers[&id].kind == ServerKind::Java
+            && observation.leader().is_some_and(|it| self.voters_of(it).len() < voters.len())
+            && !self.is_quorum(id, serving.count())
+    }
+
     /// Why this server may refuse to serve. The steps must justify it, and a log must name it.
     pub fn excuse(&self, id: MyId, observation: &Observation) -> Option<Exception> {
         let present = self.present(id, observation);

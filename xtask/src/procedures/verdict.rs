@@ -49,7 +49,10 @@ pub fn incidents(procedure: &Procedure, run: &[Observation]) -> Vec<Incident> {
         for server in model.running() {
             let mut note = |harm, lost| incidents.push(Incident { harm, step, server, lost });
             let Some(tree) = seen.tree(server) else {
-                if model.has_quorum(server, seen) && !is_excused(server) {
+                if model.has_quorum(server, seen)
+                    && !is_excused(server)
+                    && !model.is_java_ahead_of_leader(server, seen)
+                {
                     note(Harm::Refusal, Writes::new());
                 }
                 continue;
@@ -163,8 +166,23 @@ mod tests {
         }
     }
 
+    #[test]
+    fn only_java_may_stay_out_because_its_list_is_longer_than_the_leaders() {
+        let steps = "voters 1 2 3 4; stop 1; start 1";
+        let ours = "ab ab ab*; _ ab ab*; - ab ab*";
+        let java = "ab ab ab*; _ ab ab*; ab ab ab*";
+        assert_eq!(harm_on("java ox", steps, ours, java), None);
+        assert_eq!(harm_on("ox", steps, ours, java), Some(Harm::Refusal));
+        let steps = "write; stop 1; start 1";
+        assert_eq!(harm_on("java ox", steps, ours, java), Some(Harm::Refusal));
+    }
+
     fn harm(steps: &str, ours: &str, java: &str) -> Option<Harm> {
-        let procedure: Procedure = format!("ox: {OPENING}; {steps}").parse().unwrap();
+        harm_on("ox", steps, ours, java)
+    }
+
+    fn harm_on(kinds: &str, steps: &str, ours: &str, java: &str) -> Option<Harm> {
+        let procedure: Procedure = format!("{kinds}: {OPENING}; {steps}").parse().unwrap();
         let (ours, java) = (run(ours), run(java));
         assert_eq!([ours.len(), java.len()], [procedure.steps.len(); 2]);
         fault(&procedure, &ours, &java).map(|incident| incident.harm)
