@@ -236,10 +236,13 @@ impl SystemProperties {
 
     /// Adds options, and those of the files that they name.
     fn add_options(&mut self, options: impl IntoIterator<Item = String>, origin: &Origin) {
+        let is_one_of =
+            |names: &[&str]| matches!(origin, Origin::Environment(name) if names.contains(name));
+        let has_launcher = !is_one_of(&READ_BY_JVM) && !is_one_of(&READ_BY_OPENJ9);
         // The launcher expands `@file` first, so such a file may name an options file of the JVM.
         let mut launched = Vec::new();
         for option in options {
-            match argument_file(&option) {
+            match argument_file(&option).filter(|_| has_launcher) {
                 Some(path) => {
                     let words = jvm_options::split_argument_file(&self.read_file(path, origin));
                     // The file may go on with the main class and its arguments.
@@ -248,14 +251,12 @@ impl SystemProperties {
                 None => launched.push(option),
             }
         }
-        match origin {
-            Origin::Environment(name) if READ_BY_OPENJ9.contains(name) => {}
-            Origin::Environment(name) if READ_BY_JVM.contains(name) => {
-                self.note_unrecognized(&launched, origin, "");
-            }
-            Origin::Environment(_) => self.refuse_main_class(&launched, origin),
-            // A command line goes on with a class or a file.
-            _ => {}
+        let mut unrecognized = None;
+        if !has_launcher {
+            unrecognized = first_unrecognized(&launched, "");
+        } else if *origin != Origin::Argument {
+            // A command line goes on with a class or a file, but a variable has options only.
+            self.refuse_main_class(&launched, origin);
         }
         let mut words = Vec::new();
         for option in launched {
@@ -265,7 +266,8 @@ impl SystemProperties {
             };
             match jvm_options::split_jvm_options(&self.read_file(path, origin)) {
                 Some(from_file) => {
-                    self.note_unrecognized(&from_file, origin, &format!(" of {path:?}"));
+                    unrecognized =
+                        unrecognized.or(first_unrecognized(&from_file, &format!(" of {path:?}")));
                     words.extend(from_file);
                 }
                 None => {
@@ -273,7 +275,9 @@ impl SystemProperties {
                 }
             }
         }
-        // A command line goes on with a class or a file, but a variable has options only.
+        if !is_one_of(&READ_BY_OPENJ9) {
+            self.note_unrecognized(unrecognized, &words, origin);
+        }
         self.options.extend(words.iter().map(|word| (word.clone(), origin.clone())));
         self.add_words(words.iter().map(String::as_str), origin);
     }
@@ -289,10 +293,17 @@ impl SystemProperties {
         }
     }
 
-    /// Notes a word that is no option for the JVM. A later option may tell the JVM to skip it.
-    fn note_unrecognized(&mut self, words: &[String], origin: &Origin, place: &str) {
-        if let Some(at) = words.iter().position(|word| !word.is_empty() && !word.starts_with('-')) {
-            self.unrecognized.get_or_insert((origin.clone(), no_option(at, place)));
+    /// Notes the message for a word that is no option, and whether the JVM is told to skip such words.
+    fn note_unrecognized(&mut self, message: Option<String>, words: &[String], origin: &Origin) {
+        if let Some(message) = message {
+            self.unrecognized.get_or_insert((origin.clone(), message));
+        }
+        for word in words {
+            match word.as_str() {
+                "-XX:+IgnoreUnrecognizedVMOptions" => self.ignores_unrecognized = true,
+                "-XX:-IgnoreUnrecognizedVMOptions" => self.ignores_unrecognized = false,
+                _ => {}
+            }
         }
     }
 
@@ -326,11 +337,6 @@ impl SystemProperties {
     fn add_words<'a>(&mut self, words: impl IntoIterator<Item = &'a str>, origin: &Origin) {
         let mut words = words.into_iter().peekable();
         while let Some(word) = words.next() {
-            match word {
-                "-XX:+IgnoreUnrecognizedVMOptions" => self.ignores_unrecognized = true,
-                "-XX:-IgnoreUnrecognizedVMOptions" => self.ignores_unrecognized = false,
-                _ => {}
-            }
             if let Some(definition) = word.strip_prefix("-D") {
                 if !definition.contains('=') {
                     self.bare.push(definition.to_owned());
@@ -384,6 +390,12 @@ impl SystemProperties {
             self.ignored.push(note);
         }
     }
+}
+
+/// The message for the first word that the JVM would not take for an option.
+fn first_unrecognized(words: &[String], place: &str) -> Option<String> {
+    let index = words.iter().position(|word| !word.is_empty() && !word.starts_with('-'))?;
+    Some(no_option(index, place))
 }
 
 /// The message for a word that stops Java too, such as an error message in place of the options. The
