@@ -26,6 +26,8 @@ struct Disk {
     writes: Writes,
     /// A disk that has never had a node belongs to none.
     ensemble: Option<u32>,
+    /// It is empty, and has met a voter with data since it last served. It remembers that.
+    has_met_data: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -162,7 +164,15 @@ impl Model {
             if ensemble.is_none() && !tree.is_empty() {
                 ensemble = Some(of_peers.unwrap_or_else(|| self.new_ensemble()));
             }
-            *self.disk_mut(id) = Disk { files: Files::Whole, writes: tree.clone(), ensemble };
+            let writes = tree.clone();
+            *self.disk_mut(id) =
+                Disk { files: Files::Whole, writes, ensemble, has_met_data: false };
+        }
+        for id in self.running() {
+            let has_data = |voter: &MyId| !self.writes_of(*voter).is_empty();
+            if !has_data(&id) && self.present(id, observation).iter().any(has_data) {
+                self.disk_mut(id).has_met_data = true;
+            }
         }
     }
 
@@ -182,8 +192,12 @@ impl Model {
     pub fn is_java_ahead_of_leader(&self, id: MyId, observation: &Observation) -> bool {
         let voters = self.voters_of(id);
         let serving = voters.iter().filter(|voter| observation.serves(**voter));
+        let has_part_of_list = |leader| {
+            let list = self.voters_of(leader);
+            list.len() < voters.len() && list.iter().all(|voter| voters.contains(voter))
+        };
         self.servers[&id].kind == ServerKind::Java
-            && observation.leader().is_some_and(|it| self.voters_of(it).len() < voters.len())
+            && observation.leader().is_some_and(has_part_of_list)
             && !self.is_quorum(id, serving.count())
     }
 
@@ -220,7 +234,9 @@ impl Model {
                 || (own.writes.is_empty() && !other.writes.is_empty())
         };
         self.servers[&id].kind == ServerKind::Ox
-            && (own.files == Files::ShortLog || present.iter().any(|it| has_more(self.disk(*it))))
+            && (own.files == Files::ShortLog
+                || own.has_met_data
+                || present.iter().any(|it| has_more(self.disk(*it))))
     }
 
     /// A quorum of one ensemble has to serve, unless a Java voter, which names none, is present.

@@ -201,6 +201,16 @@ mod tests {
     }
 
     #[test]
+    fn an_empty_server_stays_unsure_when_the_voter_with_data_has_left() {
+        let steps = "stop 1 2; wipe 1 2; start 1; stop 3; start 2";
+        let (ours, java) = ("_ _ -; _ _ -; -1 _ -; -1; -1 -1", "_ _ -; _ _ -; - _ -; -; . .");
+        assert_eq!(harm(steps, ours, java), None);
+        let steps = "stop 1 2; wipe 1 2; stop 3; start 1; start 2";
+        let (ours, java) = ("_ _ -; _ _ -; ; -1; -1 -1", "_ _ -; _ _ -; ; -; . .");
+        assert_eq!(harm(steps, ours, java), Some(Harm::Refusal), "they have met no data");
+    }
+
+    #[test]
     fn a_wiped_server_that_has_served_is_sure_again() {
         let healed = "ab _ ab; ab _ ab; ab ab ab";
         let (ours, java) = (format!("{healed}; - -1"), format!("{healed}; ab ab"));
