@@ -220,7 +220,7 @@ pub enum Output {
     },
     /// Connect to those voters that there is no election connection to.
     Reconnect,
-    /// This server was cut off: replace the election connections that have been silent.
+    /// This server was cut off: replace its election connections.
     RenewElectionLinks,
     /// See [`zab::member::Output::Confirm`].
     Confirm(ServerId),

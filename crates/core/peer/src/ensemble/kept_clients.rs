@@ -39,7 +39,7 @@ pub enum NotKept {
     Disabled,
     /// The leader did not log where sessions moved.
     UnsupportedLeader,
-    /// This server was the leader, or stops, or leads without clients, or its disk is stuck.
+    /// This server stops, or leads without clients, or its disk is stuck.
     OwnRole,
     /// No leader was found in time.
     Timeout,
@@ -105,7 +105,6 @@ struct Deadline {
 pub(crate) struct RoleEnd {
     pub(crate) ended: EndedRole,
     pub(crate) was_serving: bool,
-    pub(crate) was_leading: bool,
     /// Whether the server stops after this role.
     pub(crate) is_leaving: bool,
 }
@@ -295,11 +294,6 @@ impl KeptClients {
         if !end.was_serving || end.is_leaving || is_disk_stuck {
             return Err(NotKept::OwnRole);
         }
-        // A leader that was cut off ends early only when the others reach it again. One that its followers
-        // have left may be on the minority side, which clients should leave at once.
-        if end.was_leading && !is_transfer && !end.ended.was_cut_off_leader {
-            return Err(NotKept::OwnRole);
-        }
         // In a transfer the leader has named the sessions that are elsewhere.
         if is_transfer {
             return Ok(());
@@ -321,8 +315,8 @@ impl KeptClients {
             epoch: ended.epoch,
             contact_ms,
             until_ms: leader_due_ms.min(contact_ms.saturating_add(self.sync_ms)),
-            // A transfer needs no votes, and a leader that was cut off first has to connect again.
-            quorum_due_ms: (!is_transfer && !ended.was_cut_off_leader).then_some(quorum_due_ms),
+            // A transfer needs no votes, and a server that was cut off first has to connect again.
+            quorum_due_ms: (!is_transfer && !ended.was_cut_off).then_some(quorum_due_ms),
             deadlines: BTreeSet::new(),
             accepts_new: is_transfer,
             is_transfer,

@@ -94,7 +94,7 @@ impl Peer {
 
     /// Only transactions outlive a role, and the clients that are kept.
     pub(super) fn end_role(&mut self) {
-        if self.is_leading() && self.ensemble().member.ended_role().was_cut_off_leader {
+        if self.ensemble().role.is_serving() && self.ensemble().member.ended_role().was_cut_off {
             self.emit(Output::RenewElectionLinks);
         }
         self.pause_clients();
@@ -116,7 +116,6 @@ impl Peer {
         let end = RoleEnd {
             ended: member.ended_role(),
             was_serving: role.is_serving(),
-            was_leading: self.is_leading(),
             is_leaving: member.is_leaving(),
         };
         let now_ms = self.now.monotonic_ms;

@@ -344,6 +344,11 @@ impl Learner {
         }
     }
 
+    /// Whether the leader says that it does not hear this learner, or no quorum.
+    pub(crate) fn is_unheard(&self) -> bool {
+        self.heartbeats.is_some_and(|it| it.unheard_ms.is_some())
+    }
+
     /// How long the oldest transaction that is not durable has waited for the disk, ms.
     pub(crate) fn disk_lag_ms(&self, now_ms: i64) -> i64 {
         self.unwritten.lag_ms(now_ms)

@@ -38,6 +38,8 @@ pub(super) struct HealthMonitor {
     asking_since_ms: Option<i64>,
     /// Until when the links of this server are taken to be coming back.
     cut_off_until_ms: i64,
+    /// The last time at which this server was cut off in its present role.
+    last_cut_off_ms: Option<i64>,
     given_way_until_ms: Option<i64>,
     /// What the other voters were last told.
     announced: Health,
@@ -54,6 +56,7 @@ impl HealthMonitor {
             waits_for: None,
             asking_since_ms: None,
             cut_off_until_ms: i64::MIN,
+            last_cut_off_ms: None,
             given_way_until_ms: None,
             announced: Health::default(),
             next_transfer_ms: i64::MIN,
@@ -93,6 +96,27 @@ impl Member {
             Role::Learning { learner, .. } => learner.out_of_contact_since_ms(),
             Role::Draining | Role::Looking => None,
         }
+    }
+
+    /// A follower whose leader is silent is cut off only if no quorum answers it either.
+    pub(super) fn note_cut_off(&mut self, now_ms: i64) {
+        let is_cut_off = match &self.role {
+            Role::Leading(leader) => leader.out_of_contact_since_ms().is_some(),
+            Role::Learning { learner, .. } => {
+                learner.is_unheard() || now_ms < self.health.cut_off_until_ms
+            }
+            Role::Draining | Role::Looking => false,
+        };
+        if is_cut_off {
+            self.health.last_cut_off_ms = Some(now_ms);
+        }
+    }
+
+    /// Whether this server was cut off lately. When links come back, their old packets look like
+    /// contact for a moment.
+    pub(super) fn was_cut_off(&self, now_ms: i64) -> bool {
+        let timeout_ms = self.settings.limits.heartbeat_timeout_ms;
+        self.health.last_cut_off_ms.is_some_and(|at_ms| now_ms - at_ms <= timeout_ms)
     }
 
     /// What this server tells the other voters.
@@ -234,6 +258,7 @@ impl Member {
     pub(super) fn withdraw_complaint(&mut self, history: &dyn History) {
         self.health.asking_since_ms = None;
         self.health.cut_off_until_ms = i64::MIN;
+        self.health.last_cut_off_ms = None;
         self.health.waits_for = None;
         self.announce_change(history);
     }

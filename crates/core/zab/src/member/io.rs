@@ -229,8 +229,8 @@ pub struct EndedRole {
     pub epoch: crate::Epoch,
     /// The last time at which its leader, or as a leader its quorum, was certainly reachable.
     pub contact_ms: i64,
-    /// Whether it was a leader that had lost the heartbeats of its quorum.
-    pub was_cut_off_leader: bool,
+    /// Whether it was cut off from a quorum within the last heartbeat timeout.
+    pub was_cut_off: bool,
     /// How long a learner had been waiting for its own disk, ms.
     pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].

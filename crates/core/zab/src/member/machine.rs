@@ -146,6 +146,7 @@ impl Member {
 
     /// Feeds one input. Afterwards drain [`Member::poll_output`].
     pub fn handle(&mut self, now_ms: i64, input: Input, history: &dyn History) {
+        self.note_cut_off(now_ms);
         match input {
             Input::Drained(recovered) => self.drained(now_ms, recovered, history),
             Input::Notification { from, notification } => {
@@ -612,6 +613,7 @@ impl Member {
 
     pub(super) fn end_role(&mut self, now_ms: i64) {
         let cut_off_since_ms = self.out_of_contact_since_ms();
+        let was_cut_off = self.was_cut_off(now_ms);
         let role = std::mem::replace(&mut self.role, Role::Draining);
         if matches!(role, Role::Draining | Role::Looking) {
             return;
@@ -620,14 +622,14 @@ impl Member {
             Role::Learning { learner, .. } => EndedRole {
                 epoch: learner.epoch(),
                 contact_ms: learner.contact_ms(),
-                was_cut_off_leader: false,
+                was_cut_off,
                 disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
                 contact_ms: cut_off_since_ms.unwrap_or(now_ms),
-                was_cut_off_leader: cut_off_since_ms.is_some(),
+                was_cut_off,
                 disk_lag_ms: 0,
                 logs_session_moves: self.settings.limits.keeps_clients,
             },

@@ -60,7 +60,6 @@ fn read_notifications(
         for message in &mut frames {
             match message.map(Notification::decode) {
                 Ok(Ok(notification)) => {
-                    peer.heard();
                     context.emit(ElectionEvent::Notification { from: peer.id, notification });
                 }
                 // Java also skips an undecodable notification.

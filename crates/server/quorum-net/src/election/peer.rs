@@ -37,8 +37,6 @@ struct State {
     /// The addresses in the server list; empty for a non-member.
     configured: Vec<HostPort>,
     link: Option<Link>,
-    /// When the last notification arrived.
-    heard_at: Option<Instant>,
     /// The next notification to send.
     waiting: Option<Outgoing>,
     /// The last notification sent.
@@ -103,7 +101,6 @@ impl Peer {
         let state = State {
             configured,
             link: None,
-            heard_at: None,
             waiting: None,
             last: None,
             announced: Vec::new(),
@@ -155,16 +152,11 @@ impl Peer {
         self.changed.notify_one();
     }
 
-    /// Records that a notification has arrived.
-    pub(super) fn heard(&self) {
-        self.lock().heard_at = Some(Instant::now());
-    }
-
-    /// Replaces a member's connection, unless it has just shown that it works. The server is not
-    /// reported as down, because nothing is known about it.
+    /// Replaces a member's connection, unless it is new. The server is not reported as down, because
+    /// nothing is known about it.
     pub(super) fn renew_link(&self) {
         let mut state = self.lock();
-        if !state.is_member() || state.heard_at.is_some_and(|at| at.elapsed() < RECENT) {
+        if !state.is_member() {
             return;
         }
         if let Some(link) = state.link.take_if(|link| !link.is_recent()) {
@@ -439,17 +431,13 @@ mod tests {
     }
 
     #[test]
-    fn only_a_silent_connection_is_renewed() {
+    fn only_an_old_connection_is_renewed() {
         let hour = Duration::from_secs(3600);
         let peer = Peer::new(ServerId(1), announced(1));
         peer.offer(link(1, 1, Instant::now() + hour));
         peer.renew_link();
         assert!(!peer.wants_link(), "it is new");
         peer.offer(link(2, 1, Instant::now() - 2 * RECENT));
-        peer.lock().heard_at = Some(Instant::now() + hour);
-        peer.renew_link();
-        assert!(!peer.wants_link(), "it has just carried a vote");
-        peer.lock().heard_at = Some(Instant::now() - 2 * RECENT);
         peer.renew_link();
         assert!(matches!(peer.next_job(), Some(Job::Connect(_))));
         assert!(!peer.lost(2, ServerId(9)), "its end does not make the server count as down");

@@ -88,9 +88,9 @@ impl ElectionPort {
         self.context.peers().iter().for_each(|peer| peer.want_link());
     }
 
-    /// Replaces the connections that have been silent. Call it after an outage of the network: a
+    /// Replaces the connections to the members. Call it after an outage of the network: a
     /// connection that has survived it may wait for seconds until TCP retransmits.
-    pub fn renew_silent_links(&self) {
+    pub fn renew_links(&self) {
         self.context.peers().iter().for_each(|peer| peer.renew_link());
     }
 

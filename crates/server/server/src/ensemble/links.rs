@@ -392,7 +392,7 @@ impl QuorumSink for Links {
         match output {
             Output::Notify { to, notification } => self.election().notify(to, notification),
             Output::Reconnect => self.election().reconnect(),
-            Output::RenewElectionLinks => self.election().renew_silent_links(),
+            Output::RenewElectionLinks => self.election().renew_links(),
             Output::Confirm(server) => self.commands.push(Command::Confirm(server)),
             Output::Lead => self.commands.push(Command::Lead),
             Output::Follow { leader, backoff_ms } => {
