@@ -30,7 +30,7 @@ use crate::write::memory_budget::MemoryGrowth;
 use crate::write::pending::{Origin, Pending};
 use crate::write::prep::Prep;
 use crate::write::submission::{Prepared, Submission};
-use crate::{CloseReason, ConnId, Forwarded, Output, Reconfigure, RequestBatch};
+use crate::{CloseReason, ConnId, Forwarded, NotKept, Output, Reconfigure, RequestBatch};
 
 impl Peer {
     pub(super) fn client_requests(&mut self, batch: RequestBatch, tree: &DataTree) {
@@ -246,7 +246,9 @@ impl Peer {
     /// A leader that has just stepped down proposes nothing. The connection must not go on with a gap.
     fn drop_request(&mut self, origin: Option<Origin>, tree: &DataTree) {
         let Some(origin) = origin else { return };
-        self.sessions.detach_connection(origin.conn);
+        if self.sessions.detach_connection(origin.conn) {
+            self.report_not_kept(1, NotKept::OwnRole);
+        }
         // A handshake is not counted as a request, so it gets no reply in its place.
         if origin.op == OpCode::CreateSession {
             self.outbox.close(origin.conn, CloseReason::NotServing);

@@ -47,7 +47,7 @@ impl Leader {
             self.close(learner, Closed::HeartbeatTimeout);
         }
         self.yield_to_passed_over(now_ms);
-        if self.phase == Phase::Broadcasting && !self.is_quorum_with_me(|_, it| !it.is_silent()) {
+        if self.phase == Phase::Broadcasting && !self.hears_quorum() {
             self.out_of_contact_since_ms.get_or_insert(now_ms - self.limits.heartbeat_timeout_ms);
             self.end_if_quorum_lost(now_ms);
         } else {
@@ -74,8 +74,19 @@ impl Leader {
     }
 
     /// See [`crate::member::Member::out_of_contact_since_ms`].
-    pub(crate) fn out_of_contact_since_ms(&self) -> Option<i64> {
-        self.out_of_contact_since_ms
+    pub fn out_of_contact_since_ms(&self) -> Option<i64> {
+        // The quorum may have come back since the last heartbeat.
+        self.out_of_contact_since_ms.filter(|_| !self.hears_quorum())
+    }
+
+    fn hears_quorum(&self) -> bool {
+        self.is_quorum_with_me(|_, peer| !peer.is_silent())
+    }
+
+    /// How long the oldest proposal has waited for this server's disk, if it is overdue; otherwise 0.
+    /// A shorter wait proves nothing, because the whole process may have stood still.
+    pub(crate) fn overdue_disk_lag_ms(&self, now_ms: i64) -> i64 {
+        self.overdue_on_own_disk(now_ms).map_or(0, |_| self.own_unacked.lag_ms(now_ms))
     }
 
     /// A transfer to a learner made progress, which extends its timeout and that of the phase.

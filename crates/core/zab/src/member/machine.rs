@@ -614,6 +614,7 @@ impl Member {
     pub(super) fn end_role(&mut self, now_ms: i64) {
         let cut_off_since_ms = self.out_of_contact_since_ms();
         let was_cut_off = self.was_cut_off(now_ms);
+        let leader_lag_ms = self.leader().map_or(0, |leader| leader.overdue_disk_lag_ms(now_ms));
         let role = std::mem::replace(&mut self.role, Role::Draining);
         if matches!(role, Role::Draining | Role::Looking) {
             return;
@@ -630,7 +631,7 @@ impl Member {
                 epoch: self.current_epoch(),
                 contact_ms: cut_off_since_ms.unwrap_or(now_ms),
                 was_cut_off,
-                disk_lag_ms: 0,
+                disk_lag_ms: leader_lag_ms,
                 logs_session_moves: self.settings.limits.keeps_clients,
             },
         };
