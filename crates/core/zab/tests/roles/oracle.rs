@@ -24,7 +24,10 @@ fn elected(accepted: u32) -> Script {
 
 /// It leads epoch 2, and server 2 follows.
 fn followed() -> Script {
-    let mut script = elected(1);
+    follow(elected(1))
+}
+
+fn follow(mut script: Script) -> Script {
     script.introduce(FOLLOWER, 2, Epoch(1));
     script.feed(Input::Durable(Durable::AcceptedEpoch(Epoch(2))));
     script.hear(FOLLOWER, ack_epoch(1, LAST));
@@ -82,6 +85,17 @@ fn whoever_comes_back_counts_when_it_has_the_history() {
     assert!(script.hear(again, ack(Zxid::new(2, 0))).contains(&Output::Alone(false)));
     assert!(!commits(&write(&mut script, 2), 2), "now it does");
     assert!(commits(&script.hear(again, ack(Zxid::new(2, 2))), 2));
+}
+
+#[test]
+fn contact_is_back_with_the_other_voter_and_not_only_at_the_next_heartbeat() {
+    let limits = Limits { heartbeat_timeout_ms: 1400, ..Limits::default() };
+    let mut script = follow(Script::of(1, two_voters(), limits, 1));
+    script.feed(Input::Disconnected(FOLLOWER));
+    pass(&mut script, 1000, false);
+    assert!(script.leader.out_of_contact_since_ms().is_some());
+    script.introduce(LearnerId(2), 2, Epoch(1));
+    assert_eq!(script.leader.out_of_contact_since_ms(), None);
 }
 
 #[test]
