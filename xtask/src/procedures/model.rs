@@ -188,7 +188,7 @@ impl Model {
     }
 
     /// Whether this is a Java server with a longer list than the leader's, of which too few others
-    /// serve. Java does not count itself, so it joins no such leader of either kind.
+    /// serve. Java does not count itself, so it stays out, whether that leader is Java or Oxkeeper.
     pub fn is_java_ahead_of_leader(&self, id: MyId, observation: &Observation) -> bool {
         let voters = self.voters_of(id);
         let serving = voters.iter().filter(|voter| observation.serves(**voter));

@@ -240,7 +240,7 @@ impl SystemProperties {
             |names: &[&str]| matches!(origin, Origin::Environment(name) if names.contains(name));
         let has_launcher = !is_one_of(&READ_BY_JVM) && !is_one_of(&READ_BY_OPENJ9);
         // The launcher expands `@file` first, so such a file may name an options file of the JVM.
-        // Any variable may name one, because a swap passes Java's command line on in `_JAVA_OPTIONS`.
+        // Any variable may name one, because `migrate` passes Java's flags on in `_JAVA_OPTIONS`.
         let mut launched = Vec::new();
         for option in options {
             match argument_file(&option) {

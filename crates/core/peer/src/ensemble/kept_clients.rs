@@ -39,7 +39,7 @@ pub enum NotKept {
     Disabled,
     /// The leader did not log where sessions moved.
     UnsupportedLeader,
-    /// This server stops, or leads without clients, or its disk is stuck.
+    /// This server stops, stepped down during a request, leads without clients, or has a stuck disk.
     OwnRole,
     /// No leader was found in time.
     Timeout,

@@ -8,7 +8,7 @@ use crate::ensemble::kept_clients::TIMEOUT_DIVISOR;
 use crate::{CloseReason, NotKept};
 
 impl Peer {
-    /// Runs with each heartbeat.
+    /// Runs after each of the member's timeouts, so at least with each heartbeat.
     pub(super) fn close_clients_out_of_contact(&mut self) {
         let since_ms = self.member().and_then(|member| member.out_of_contact_since_ms());
         let Some(since_ms) = since_ms.filter(|_| self.has_leader()) else { return };

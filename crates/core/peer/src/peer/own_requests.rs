@@ -50,7 +50,7 @@ impl Peer {
             Txn::CreateSession { .. } if self.sessions.is_connected(session) => {
                 self.ensemble_mut().queues.push_forwarded(session, Waiting::Upgrade);
             }
-            // Its later requests were refused as expired, which is wrong if the close is lost.
+            // The session's later requests were refused as expired. That is wrong if the close is lost.
             Txn::CloseSession { .. } => self.close_kept_session(session, NotKept::OwnRole),
             _ => {}
         }

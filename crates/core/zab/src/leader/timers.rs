@@ -84,7 +84,7 @@ impl Leader {
     }
 
     /// How long the oldest proposal has waited for this server's disk, if it is overdue; otherwise 0.
-    /// A shorter wait proves nothing, because the whole process may have stood still.
+    /// Only `syncLimit` is a stated timeout. A shorter wait may be a pause of the process.
     pub(crate) fn overdue_disk_lag_ms(&self, now_ms: i64) -> i64 {
         self.overdue_on_own_disk(now_ms).map_or(0, |_| self.own_unacked.lag_ms(now_ms))
     }

@@ -98,7 +98,8 @@ impl Member {
         }
     }
 
-    /// A follower whose leader is silent is cut off only if no quorum answers it either.
+    /// Records the time if this server is cut off now. A learner is cut off if its leader says so, or
+    /// if neither the leader nor a quorum answers it.
     pub(super) fn note_cut_off(&mut self, now_ms: i64) {
         let is_cut_off = match &self.role {
             Role::Leading(leader) => leader.out_of_contact_since_ms().is_some(),

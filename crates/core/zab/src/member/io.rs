@@ -231,7 +231,7 @@ pub struct EndedRole {
     pub contact_ms: i64,
     /// Whether it was cut off from a quorum within the last heartbeat timeout.
     pub was_cut_off: bool,
-    /// How long it had been waiting for its own disk, ms. A leader's wait counts once it is overdue.
+    /// How long it had been waiting for its own disk, ms. For a leader, 0 until it exceeds `syncLimit`.
     pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].
     pub logs_session_moves: bool,

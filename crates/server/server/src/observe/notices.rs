@@ -176,7 +176,7 @@ fn not_kept(reason: NotKept) -> (Counter, &'static str) {
         ),
         NotKept::OwnRole => (
             Counter::ConnectionsNotKeptOwnRole,
-            "this server stops, leads without clients, or has a full or slow disk",
+            "this server stops, stepped down during a request, leads without clients, or has a full or slow disk",
         ),
         NotKept::Timeout => (
             Counter::ConnectionsNotKeptTimeout,
