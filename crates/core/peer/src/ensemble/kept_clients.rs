@@ -290,7 +290,7 @@ impl KeptClients {
 
     fn check_ended_role(&self, end: &RoleEnd, is_transfer: bool) -> Result<(), NotKept> {
         // The next role begins only when the disk has caught up.
-        let is_disk_stuck = end.ended.disk_lag_ms > self.leader_wait_ms;
+        let is_disk_stuck = end.ended.disk_lag_ms > self.leader_wait_ms.min(self.sync_ms);
         if !end.was_serving || end.is_leaving || is_disk_stuck {
             return Err(NotKept::OwnRole);
         }

@@ -139,6 +139,7 @@ pub(super) fn is_deserted(
     // Such a voter may also be about to join, so it counts only for a server that waits itself.
     let is_elsewhere = |report: &Report| {
         report.integrity().may_vote()
+            && !is_foreign(report, voters.own)
             && (report.state == ServerState::Looking
                 || report.vote.is_some_and(|(followed, _)| followed != leader))
     };
