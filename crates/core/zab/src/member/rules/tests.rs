@@ -324,4 +324,9 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
             assert_eq!(if_cut_off, expected && state == ServerState::Looking);
         }
     }
+    for (kind, can_elect) in [(Kind::Sure(1), true), (Kind::OtherEnsemble, false)] {
+        let all = [voter(ServerState::Following, true, 0), report(ServerId(2), kind), None];
+        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false));
+        assert_eq!(found, can_elect, "{kind:?}");
+    }
 }
