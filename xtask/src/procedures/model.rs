@@ -239,11 +239,12 @@ impl Model {
                 || present.iter().any(|it| has_more(self.disk(*it))))
     }
 
-    /// A quorum of one ensemble has to serve, unless a Java voter, which names none, is present.
+    /// A quorum of sure voters of one ensemble has to serve, unless a Java voter, which names none, is present.
     fn may_stay_out(&self, id: MyId, present: &[MyId]) -> bool {
         let has_java = present.iter().any(|voter| self.servers[voter].kind == ServerKind::Java);
         let own = self.disk(id).ensemble;
         let same = present.iter().filter(|it| own.is_some() && self.disk(**it).ensemble == own);
+        let same = same.filter(|it| !self.is_unsure(**it, present));
         // While the server list changes, a voter may need a larger quorum than this server.
         let able = same.clone().filter(|it| self.is_quorum(**it, same.clone().count()));
         self.has_two_ensembles(present) && (has_java || !self.is_quorum(id, able.count()))
