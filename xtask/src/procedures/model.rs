@@ -28,6 +28,8 @@ struct Disk {
     ensemble: Option<u32>,
     /// It is empty, and has met a voter with data since it last served. It remembers that.
     has_met_data: bool,
+    /// It has stayed out of another ensemble since it last served. It remembers that too.
+    has_stayed_out: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -165,13 +167,15 @@ impl Model {
                 ensemble = Some(of_peers.unwrap_or_else(|| self.new_ensemble()));
             }
             let writes = tree.clone();
-            *self.disk_mut(id) =
-                Disk { files: Files::Whole, writes, ensemble, has_met_data: false };
+            *self.disk_mut(id) = Disk { files: Files::Whole, writes, ensemble, ..Disk::default() };
         }
         for id in self.running() {
             let has_data = |voter: &MyId| !self.writes_of(*voter).is_empty();
             if !has_data(&id) && self.present(id, observation).iter().any(has_data) {
                 self.disk_mut(id).has_met_data = true;
+            }
+            if !observation.serves(id) && observation.names(id, Exception::OtherEnsemble) {
+                self.disk_mut(id).has_stayed_out = true;
             }
         }
     }
@@ -223,7 +227,9 @@ impl Model {
     fn needs_absent_voter(&self, id: MyId, present: &[MyId]) -> bool {
         let is_any_absent =
             present.len() < self.voters_of(id).len() || self.has_two_ensembles(present);
-        let sure = present.iter().filter(|voter| !self.is_unsure(**voter, present));
+        let sure = present.iter().filter(|voter| {
+            !self.is_unsure(**voter, present) && !self.has_two_ensembles(&[id, **voter])
+        });
         is_any_absent && !self.is_quorum(id, sure.count())
     }
 
@@ -233,18 +239,23 @@ impl Model {
             (own.files == Files::Blank && other.files != Files::Blank)
                 || (own.writes.is_empty() && !other.writes.is_empty())
         };
-        self.servers[&id].kind == ServerKind::Ox
-            && (own.files == Files::ShortLog
-                || own.has_met_data
-                || present.iter().any(|it| has_more(self.disk(*it))))
+        if self.servers[&id].kind == ServerKind::Java {
+            let has_stayed_out = present.iter().any(|it| self.disk(*it).has_stayed_out);
+            return own.files == Files::Blank && has_stayed_out;
+        }
+        own.files == Files::ShortLog
+            || own.has_met_data
+            || present.iter().any(|it| has_more(self.disk(*it)))
     }
 
-    /// A quorum of sure voters of one ensemble has to serve, unless a Java voter, which names none, is present.
+    /// A quorum of one ensemble has to serve, unless a Java voter, which names none, is present.
+    /// Its unsure voters count while a voter is absent: the log must then name that one.
     fn may_stay_out(&self, id: MyId, present: &[MyId]) -> bool {
         let has_java = present.iter().any(|voter| self.servers[voter].kind == ServerKind::Java);
         let own = self.disk(id).ensemble;
         let same = present.iter().filter(|it| own.is_some() && self.disk(**it).ensemble == own);
-        let same = same.filter(|it| !self.is_unsure(**it, present));
+        let are_all_present = present.len() == self.voters_of(id).len();
+        let same = same.filter(|it| !(are_all_present && self.is_unsure(**it, present)));
         // While the server list changes, a voter may need a larger quorum than this server.
         let able = same.clone().filter(|it| self.is_quorum(**it, same.clone().count()));
         self.has_two_ensembles(present) && (has_java || !self.is_quorum(id, able.count()))

@@ -284,6 +284,8 @@ pub enum StorageCommand {
     BeginRepair(RepairReason),
     /// Persist that the tree no longer counts as a copy.
     ConfirmCopy,
+    /// Persist that restored data has met a Java voter with data of its own.
+    MarkOpposed,
     /// Truncate the log after `to`; zero empties the disk.
     Truncate {
         /// The last zxid to keep.
@@ -316,6 +318,7 @@ impl StorageCommand {
             | StorageCommand::CurrentEpoch(_)
             | StorageCommand::EnsembleId(_)
             | StorageCommand::ConfirmCopy
+            | StorageCommand::MarkOpposed
             | StorageCommand::BeginRepair(_) => false,
         }
     }

@@ -144,6 +144,7 @@ impl Follower {
                         StorageCommand::EnsembleId(id) => Durable::EnsembleId(id),
                         StorageCommand::Trial => Durable::Trial,
                         StorageCommand::ConfirmCopy => Durable::CopyConfirmed,
+                        StorageCommand::MarkOpposed => Durable::Opposed,
                         StorageCommand::BeginRepair(why) => Durable::RepairBegun(why),
                         StorageCommand::Install { zxid, upto, .. } => {
                             assert_eq!(zxid, upto, "nothing follows the snapshots of these tests");

@@ -25,6 +25,8 @@ pub enum DiskCommand {
     BeginRepair(RepairReason),
     /// Persist that the tree no longer counts as a copy. Ordered with the epoch writes.
     ConfirmCopy,
+    /// Persist [`crate::integrity::Recovered::was_opposed`]. Ordered with the epoch writes.
+    MarkOpposed,
     /// Append to the log. Between the arrival of a snapshot and its installation: to the log
     /// that will belong to it, while the old history stays in effect.
     Append(ProposedTxn),
@@ -71,6 +73,8 @@ pub enum Durable {
     RepairBegun(RepairReason),
     /// [`DiskCommand::ConfirmCopy`].
     CopyConfirmed,
+    /// [`DiskCommand::MarkOpposed`].
+    Opposed,
     /// The log up to here.
     Log {
         /// The last durable zxid.

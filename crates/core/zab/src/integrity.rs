@@ -172,6 +172,8 @@ pub struct Recovered {
     pub ensemble: Option<EnsembleId>,
     /// The leader whose snapshot its tree comes from, until other servers have confirmed that tree.
     pub copy_of: Option<ServerId>,
+    /// Whether restored data has met a Java voter with data of its own.
+    pub was_opposed: bool,
 }
 
 impl Recovered {
@@ -197,6 +199,7 @@ impl Recovered {
             }
             Durable::EnsembleId(id) => self.ensemble = Some(id),
             Durable::CopyConfirmed | Durable::Truncated { to: Zxid::ZERO } => self.copy_of = None,
+            Durable::Opposed => self.was_opposed = true,
             Durable::RepairBegun(reason) => self.begin_repair(reason),
             Durable::Log { .. }
             | Durable::Truncated { .. }

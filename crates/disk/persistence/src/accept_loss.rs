@@ -69,6 +69,7 @@ impl Files {
                 integrity: Integrity::Intact,
                 ensemble: ensemble(state),
                 copy_of: state.copy_of,
+                was_opposed: false,
             };
             store.write_member(member, state)?;
         } else {

@@ -219,6 +219,7 @@ impl Disk {
             StorageCommand::BeginRepair(reason) => {
                 (self.persist(Durable::RepairBegun(reason))?, None)
             }
+            StorageCommand::MarkOpposed => (self.persist(Durable::Opposed)?, None),
             StorageCommand::ConfirmCopy => (self.persist(Durable::CopyConfirmed)?, None),
             StorageCommand::Truncate { to, reload } => {
                 self.begin_log();

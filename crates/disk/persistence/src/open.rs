@@ -220,8 +220,9 @@ impl Files {
         let committed = state.map_or(Zxid::ZERO, |state| state.committed);
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };
-        let (ensemble, copy_of) = (store.written.and_then(ensemble), store.state().copy_of);
-        Ok(Recovered { position, integrity, ensemble, copy_of })
+        let State { copy_of, was_opposed, .. } = store.state();
+        let ensemble = store.written.and_then(ensemble);
+        Ok(Recovered { position, integrity, ensemble, copy_of, was_opposed })
     }
 
     /// What is still known of a history that cannot be used, and can be read up to `readable`.
@@ -249,6 +250,7 @@ impl Files {
             ensemble: store.written.and_then(ensemble),
             // Only a copy that was outvoted is known to have nothing that is worth keeping.
             copy_of: marked.and_then(|state| state.copy_of),
+            was_opposed: false,
         }
     }
 }

@@ -44,7 +44,7 @@ impl Files {
             status.digests = digests.rev().map(|at| (at.zxid, at.digest)).collect();
             status.digest_differs = loaded.tree.digest_differs();
         }
-        let Recovered { position, integrity, ensemble, copy_of } = member;
+        let Recovered { position, integrity, ensemble, copy_of, .. } = member;
         let (accepted, history_end) = (position.accepted, position.history_end());
         Ok(Status { integrity, accepted, history_end, ensemble, copy_of, ..status })
     }
@@ -69,7 +69,7 @@ impl Files {
             position: Position { accepted: epoch, current: epoch, last, committed: Zxid::ZERO },
             integrity: Integrity::Intact,
             ensemble: Some(recovery.ensemble()),
-            copy_of: None,
+            ..Recovered::default()
         };
         let mut store = StateStore::open(self)?;
         let state = State { durable: last, repairs: store.state().repairs, ..State::default() };

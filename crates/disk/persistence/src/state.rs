@@ -124,6 +124,7 @@ impl StateStore {
             ensemble: old.ensemble,
             is_confirmed: old.is_confirmed,
             copy_of: old.copy_of,
+            was_opposed: old.was_opposed,
             repairs: old.repairs,
             condition: if has_epochs && (is_short || is_marked) {
                 Condition::Unsure
@@ -233,6 +234,7 @@ impl StateStore {
         state.is_confirmed = member.ensemble.is_some_and(|id| id.is_confirmed);
         state.is_unsynchronized = self.is_unsynchronized;
         state.copy_of = member.copy_of;
+        state.was_opposed = member.was_opposed && member.integrity == Integrity::New;
         if self.epoch_files.current > Some(epochs.current) {
             self.epochs.set_current(epochs.current)?;
             self.epoch_files.current = Some(epochs.current);

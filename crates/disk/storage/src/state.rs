@@ -37,6 +37,7 @@ const IS_CLOSED: i32 = 4;
 const HAS_LOST: i32 = 8;
 // Only 0.2.0 uses 16 and 32.
 const IS_UNSYNCHRONIZED: i32 = 64;
+const WAS_OPPOSED: i32 = 128;
 
 /// Whether the history of a member could be relied on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -100,6 +101,8 @@ pub struct State {
     /// Whether the history may have transactions from outside the ensemble: those of a standalone
     /// server, or of restored files.
     pub is_unsynchronized: bool,
+    /// Whether restored data has met a Java voter with data of its own.
+    pub was_opposed: bool,
     /// The history reaches at least this zxid.
     pub durable: Zxid,
     /// The last zxid known to be committed.
@@ -290,6 +293,7 @@ fn encode(sequence: i64, state: &State, binding: Binding) -> Vec<u8> {
         flag(state.epochs.is_some(), HAS_EPOCHS)
             | flag(state.is_confirmed, IS_CONFIRMED)
             | flag(state.is_unsynchronized, IS_UNSYNCHRONIZED)
+            | flag(state.was_opposed, WAS_OPPOSED)
             | flag(state.is_closed, IS_CLOSED)
             | flag(state.lost.is_some(), HAS_LOST),
     );
@@ -343,6 +347,7 @@ fn decode(slot: &[u8]) -> Option<Slot> {
         ensemble: ensemble as u64,
         is_confirmed: flags & IS_CONFIRMED != 0,
         is_unsynchronized: flags & IS_UNSYNCHRONIZED != 0,
+        was_opposed: flags & WAS_OPPOSED != 0,
         copy_of,
         durable: Zxid(durable),
         committed: Zxid(committed),
@@ -374,6 +379,7 @@ mod tests {
             ensemble: u64::MAX - 7,
             is_confirmed: true,
             is_unsynchronized: true,
+            was_opposed: true,
             copy_of: Some(ServerId(0)),
             durable: Zxid::new(3, counter),
             committed: Zxid::new(3, 1),

@@ -308,6 +308,7 @@ impl Peer {
                 self.ensemble_mut().history.truncate(to, tree.last_processed())
             }
             DiskCommand::InstallSnapshot { zxid, upto, origin } => self.install(zxid, upto, origin),
+            DiskCommand::MarkOpposed => StorageCommand::MarkOpposed,
             DiskCommand::ConfirmCopy => StorageCommand::ConfirmCopy,
             DiskCommand::PersistView(view) => {
                 return self.emit_after_log(Output::PersistView(view));

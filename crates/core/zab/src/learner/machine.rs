@@ -548,7 +548,10 @@ impl Learner {
                 self.history_advanced();
             }
             Durable::Trial => self.wait.disk_trial_passed(),
-            Durable::EnsembleId(_) | Durable::RepairBegun(_) | Durable::CopyConfirmed => {}
+            Durable::EnsembleId(_)
+            | Durable::RepairBegun(_)
+            | Durable::CopyConfirmed
+            | Durable::Opposed => {}
         }
     }
 

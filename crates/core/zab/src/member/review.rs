@@ -57,8 +57,9 @@ impl Member {
         let voters = self.reports.voters(&quorums, self.me, &own);
         let has_oracle = self.election.oracle().is_configured();
         let has_waited = now_ms - self.role_began_ms >= self.stand_back_ms();
-        let stance =
-            rules::stance(&voters, Search { began_ms: self.role_began_ms, has_waited, has_oracle });
+        let was_opposed = self.recovered.was_opposed;
+        let search = Search { began_ms: self.role_began_ms, has_waited, has_oracle, was_opposed };
+        let stance = rules::stance(&voters, search);
         // Java does not answer a request for its status, so it counts while it is connected.
         let is_dispensable = quorums.is_quorum(|voter| {
             let is_java = self.reports.has_no_status(voter) && !self.election.is_down(voter);
@@ -75,7 +76,11 @@ impl Member {
         if let Some(cause) = rules::distrust(&voters) {
             return self.begin_repair(now_ms, cause, history);
         }
-        let wait_reason = rules::wait_reason(&voters, has_oracle);
+        let wait_reason = rules::wait_reason(&voters, search);
+        if rules::is_opposed(&voters) && !was_opposed {
+            self.recovered.was_opposed = true;
+            self.outputs.push_back(Output::Disk(DiskCommand::MarkOpposed));
+        }
         self.take_stance(now_ms, stance);
         self.log_wait_reason(now_ms, wait_reason);
     }

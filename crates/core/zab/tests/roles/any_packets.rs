@@ -89,6 +89,7 @@ impl LearnerWithDisk {
         Some(match command {
             DiskCommand::PersistAcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
             DiskCommand::PersistCurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
+            DiskCommand::MarkOpposed => Durable::Opposed,
             DiskCommand::ConfirmCopy => Durable::CopyConfirmed,
             DiskCommand::InstallSnapshot { upto, .. } => Durable::Snapshot { upto },
             DiskCommand::Append(txn) => {

@@ -326,6 +326,10 @@ fn waiting_text(
     if !foreign.is_empty() {
         reasons.push(format!("{} have data of different ensembles", list(foreign)));
     }
+    if reasons.is_empty() {
+        reasons
+            .push("this server has restored data, and has met a Java voter with other data".into());
+    }
     let reasons = reasons.join("; ");
     let is_replaced = |(_, integrity): &(_, Integrity)| integrity.awaited().is_some();
     let next_step = if abstaining.is_empty() {

@@ -231,7 +231,7 @@ impl fmt::Debug for Disk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Disk { files, view, state, set_aside, replaced, is_unsynchronized, is_incomplete } =
             self;
-        let Recovered { position, integrity, ensemble, copy_of } = state;
+        let Recovered { position, integrity, ensemble, copy_of, .. } = state;
         let lists = [view.committed().version(), view.last_seen().version()];
         let id = ensemble.map(|id| (id.value, id.is_confirmed));
         write!(f, "{integrity:?} epochs={}/{} ", position.accepted, position.current)?;

@@ -292,6 +292,7 @@ impl Server {
             DiskCommand::PersistCurrentEpoch(it) => self.disk.persist(Durable::CurrentEpoch(it)),
             DiskCommand::PersistEnsembleId(it) => self.disk.persist(Durable::EnsembleId(it)),
             DiskCommand::Trial => Durable::Trial,
+            DiskCommand::MarkOpposed => self.disk.persist(Durable::Opposed),
             DiskCommand::ConfirmCopy => self.disk.persist(Durable::CopyConfirmed),
             DiskCommand::BeginRepair(reason) => {
                 env.observed.repair_begun(self.id, reason.cause);

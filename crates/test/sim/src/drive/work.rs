@@ -268,6 +268,7 @@ impl Drive {
                 What::DiskCommand(StorageCommand::ConfirmCopy) => {
                     record.note(Durable::CopyConfirmed)
                 }
+                What::DiskCommand(StorageCommand::MarkOpposed) => record.note(Durable::Opposed),
                 What::DiskCommand(StorageCommand::BeginRepair(why)) => {
                     record.note(Durable::RepairBegun(why))
                 }

@@ -34,10 +34,12 @@ pub(super) struct Search {
     /// Whether the others have had time to answer, and to elect a leader without this server.
     pub(super) has_waited: bool,
     pub(super) has_oracle: bool,
+    /// Whether this server has ever been [opposed](is_opposed).
+    pub(super) was_opposed: bool,
 }
 
 pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
-    let Search { began_ms, has_waited, has_oracle } = search;
+    let Search { began_ms, has_waited, has_oracle, was_opposed } = search;
     let own = voters.own;
     let has_answered = |report: &Report| report.at_ms >= began_ms;
     let reaches_quorum = voters.is_quorum(has_answered);
@@ -46,11 +48,13 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
         // Java would take the restored history for the newest, so all have to answer first, or a
         // quorum that is sure to be with it.
         Integrity::New if own.is_restored() => {
-            let is_opposed = voters.others().any(|(_, other)| predates_restore(other, own));
             let is_with_it = |report: &Report| {
-                has_answered(report) && report.integrity().may_vote() && !is_foreign(report, own)
+                has_answered(report)
+                    && report.integrity().may_vote()
+                    && !is_foreign(report, own)
+                    && !(was_opposed && is_empty_java(report))
             };
-            if is_opposed || !(voters.is_quorum(is_with_it) || voters.absent().is_empty()) {
+            if is_opposed(voters) || !(voters.is_quorum(is_with_it) || voters.absent().is_empty()) {
                 Stance::StandBack
             } else {
                 Stance::Stand
@@ -76,6 +80,17 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
             }
         }
     }
+}
+
+/// Whether this server has restored data, and a Java voter has data from before that restore. The
+/// server stays out, and so misses that voter's writes. From then on an empty Java voter is unsure:
+/// it may have lost them, and Java would replace the last copy.
+pub(super) fn is_opposed(voters: &Voters<'_>) -> bool {
+    voters.others().any(|(_, other)| predates_restore(other, voters.own))
+}
+
+fn is_empty_java(report: &Report) -> bool {
+    report.status.is_none() && !report.has_data()
 }
 
 /// Whether this server, which looks for a leader, is empty where another has history.
@@ -139,7 +154,6 @@ pub(super) fn is_deserted(
     // Such a voter may also be about to join, so it counts only for a server that waits itself.
     let is_elsewhere = |report: &Report| {
         report.integrity().may_vote()
-            && !is_foreign(report, voters.own)
             && (report.state == ServerState::Looking
                 || report.vote.is_some_and(|(followed, _)| followed != leader))
     };
@@ -149,34 +163,46 @@ pub(super) fn is_deserted(
     };
     voters.is_quorum(|report| {
         voters.own.at_ms - report.at_ms <= max_age_ms
+            && !conflict(report, voters.own)
             && (waits(report) && counts(report) || (waits_here && is_elsewhere(report)))
     })
 }
 
 /// Why this server finds no leader, if the data of the voters is the reason.
-pub(super) fn wait_reason(voters: &Voters<'_>, has_oracle: bool) -> Option<Notice> {
-    let others = || voters.others().filter(|(_, other)| is_foreign(other, voters.own));
-    // A server that has never had a node gives way once all voters are present.
-    let depends_on_absent = |(_, other): (_, &Report)| {
-        other.state == ServerState::Looking && other.has_data() != voters.own.has_data()
-    };
-    if others().next().is_some() {
-        let absent = voters.absent();
-        return Some(if !absent.is_empty() && others().all(depends_on_absent) {
-            Notice::Waiting { absent, abstaining: Vec::new(), foreign: foreign(voters) }
-        } else {
-            Notice::StaysOut { others: others().map(|(server, _)| server).collect() }
-        });
-    }
-    let best = chosen_history(voters).or_else(|| best_history(voters, has_oracle));
+pub(super) fn wait_reason(voters: &Voters<'_>, search: Search) -> Option<Notice> {
+    let own = voters.own;
+    let absent = voters.absent();
     let integrities = voters.iter().map(|(server, report)| (server, report.integrity()));
     let abstaining: Vec<_> = integrities.filter(|(_, integrity)| !integrity.may_vote()).collect();
+    let waiting = |abstaining| {
+        Some(Notice::Waiting { absent: voters.absent(), abstaining, foreign: foreign(voters) })
+    };
+    let others = || voters.others().filter(|(_, other)| is_foreign(other, own));
+    // A server that has never had a node gives way once all voters are present.
+    let depends_on_absent = |(_, other): (_, &Report)| {
+        other.state == ServerState::Looking && other.has_data() != own.has_data()
+    };
+    if others().next().is_some() {
+        let is_with_it = |report: &Report| !conflict(report, own);
+        let lacks_sure_voters = voters.is_quorum(is_with_it)
+            && !voters.is_quorum(|report| is_with_it(report) && report.integrity().may_vote());
+        return match !absent.is_empty() {
+            true if others().all(depends_on_absent) => waiting(Vec::new()),
+            true if lacks_sure_voters && !has_sure_quorum(voters) => waiting(abstaining),
+            _ => Some(Notice::StaysOut { others: others().map(|(server, _)| server).collect() }),
+        };
+    }
+    let has_empty_java = voters.others().any(|(_, other)| is_empty_java(other));
+    if own.is_restored() && search.was_opposed && has_empty_java && !absent.is_empty() {
+        return waiting(Vec::new());
+    }
+    let best = chosen_history(voters).or_else(|| best_history(voters, search.has_oracle));
     let has_leader_soon =
         has_sure_quorum(voters) || best.is_some_and(|(_, end)| !predates_recovery(voters.own, end));
     if has_leader_soon || abstaining.is_empty() {
         return None;
     }
-    Some(Notice::Waiting { absent: voters.absent(), abstaining, foreign: foreign(voters) })
+    waiting(abstaining)
 }
 
 /// Whether a history is from before the last recovery that `own` knows of. It goes by the epoch,
@@ -196,11 +222,14 @@ fn predates_restore(other: &Report, own: &Report) -> bool {
         && Recovery::may_separate(other.history_end().peer_epoch, Epoch::of(own.history_end().zxid))
 }
 
+/// Whether one of the two would stay out of the other's ensemble.
+fn conflict(one: &Report, other: &Report) -> bool {
+    is_foreign(one, other) || is_foreign(other, one)
+}
+
 /// The voters that are of another ensemble than some other one.
 fn foreign(voters: &Voters<'_>) -> Vec<ServerId> {
-    let conflicts = |one: &Report| {
-        voters.iter().any(|(_, other)| is_foreign(one, other) || is_foreign(other, one))
-    };
+    let conflicts = |one: &Report| voters.iter().any(|(_, other)| conflict(one, other));
     voters.iter().filter(|(_, report)| conflicts(report)).map(|(server, _)| server).collect()
 }
 

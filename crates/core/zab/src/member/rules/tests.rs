@@ -166,7 +166,7 @@ fn with_all_present_the_best_readable_history_of_the_ensemble_gets_a_quorum() {
 fn a_commit_that_only_damaged_files_may_have_waits_for_an_operator() {
     with_voters([Kind::Unsure(1), Kind::Damaged(3), Kind::Sure(2)], |voters| {
         assert_eq!(stance(voters, search(true)), Stance::Abstain);
-        assert!(matches!(wait_reason(voters, false), Some(Notice::Waiting { .. })));
+        assert!(matches!(wait_reason(voters, search(true)), Some(Notice::Waiting { .. })));
     });
 }
 
@@ -213,7 +213,7 @@ fn an_old_vote_of_a_java_server_still_counts_towards_a_quorum() {
 fn data_and_a_server_that_has_never_had_a_node_name_the_voter_that_they_wait_for() {
     use Kind::{Absent, NeverUsed, Sure};
     for kinds in [[Sure(1), NeverUsed, Absent], [NeverUsed, Sure(1), Absent]] {
-        let reason = with_voters(kinds, |voters| wait_reason(voters, false));
+        let reason = with_voters(kinds, |voters| wait_reason(voters, search(true)));
         assert!(matches!(reason, Some(Notice::Waiting { absent, .. }) if absent == [ServerId(3)]));
     }
 }
@@ -223,7 +223,7 @@ fn restored_data_never_stands_against_a_java_voter_with_data() {
     for_each_table(|kinds, voters| {
         if kinds[0] == Kind::Restored && kinds.contains(&Kind::Java(2)) {
             assert_eq!(stance(voters, search(true)), Stance::StandBack, "{kinds:?}");
-            assert!(matches!(wait_reason(voters, false), Some(Notice::StaysOut { .. })));
+            assert!(matches!(wait_reason(voters, search(true)), Some(Notice::StaysOut { .. })));
         }
     });
     let beside =
@@ -240,12 +240,37 @@ fn restored_data_never_stands_against_a_java_voter_with_data() {
 }
 
 #[test]
+fn restored_data_that_has_met_java_data_does_not_replace_it_with_the_vote_of_an_empty_server() {
+    let search = Search { was_opposed: true, ..search(true) };
+    with_voters([Kind::Restored, Kind::EmptyJava, Kind::Absent], |voters| {
+        assert_eq!(stance(voters, search), Stance::StandBack);
+        assert!(matches!(wait_reason(voters, search), Some(Notice::Waiting { .. })));
+    });
+    for others in [[Kind::EmptyJava, Kind::EmptyJava], [Kind::Restored, Kind::Absent]] {
+        let found = with_voters([Kind::Restored, others[0], others[1]], |it| stance(it, search));
+        assert_eq!(found, Stance::Stand, "{others:?}");
+    }
+}
+
+#[test]
+fn an_ensemble_that_lacks_a_sure_voter_names_the_absent_one_beside_a_foreign_one() {
+    let quorums = Quorums::new(Verifier::majority((1..=5).map(ServerId)).unwrap());
+    let mut reports = Reports::default();
+    for (server, kind) in [(2, Kind::Sure(1)), (3, Kind::Unsure(1)), (4, Kind::OtherEnsemble)] {
+        reports.record(ServerId(server), report(ServerId(server), kind).unwrap());
+    }
+    let own = report(ServerId(1), Kind::Sure(1)).unwrap();
+    let reason = wait_reason(&reports.voters(&quorums, ServerId(1), &own), search(true));
+    assert!(matches!(reason, Some(Notice::Waiting { absent, .. }) if absent == [ServerId(5)]));
+}
+
+#[test]
 fn restored_data_stays_out_of_a_java_ensemble_that_was_empty_at_its_election() {
     let java =
         Report { state: ServerState::Leading, ..report(ServerId(2), Kind::EmptyJava).unwrap() };
     with_reports([report(ServerId(1), Kind::Restored), Some(java), None], |voters| {
         assert_eq!(stance(voters, search(true)), Stance::StandBack);
-        assert!(matches!(wait_reason(voters, false), Some(Notice::StaysOut { .. })));
+        assert!(matches!(wait_reason(voters, search(true)), Some(Notice::StaysOut { .. })));
     });
 }
 
@@ -329,4 +354,9 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
         let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false));
         assert_eq!(found, can_elect, "{kind:?}");
     }
+    let mut complaining = voter(ServerState::Looking, true, 0).unwrap();
+    complaining.status.as_mut().unwrap().ensemble =
+        Some(EnsembleId { value: 3, is_confirmed: true });
+    let all = [voter(ServerState::Following, true, 0), Some(complaining), None];
+    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false)));
 }
