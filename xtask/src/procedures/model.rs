@@ -28,7 +28,9 @@ struct Disk {
     ensemble: Option<u32>,
     /// It is empty, and has met a voter with data since it last served. It remembers that.
     has_met_data: bool,
-    /// It has stayed out of another ensemble since it last served. It remembers that too.
+    /// `oxkeeper restore` has filled it, and it has not served since.
+    is_restored: bool,
+    /// It is restored, and has stayed out of another ensemble. It remembers that too.
     has_stayed_out: bool,
 }
 
@@ -151,7 +153,12 @@ impl Model {
         for id in ids {
             let mut disk = self.servers[&ids[0]].copy.clone().unwrap_or_default();
             if self.uses_restore_command(*id, ids[0]) {
-                disk.ensemble = Some(ensemble);
+                disk = Disk {
+                    ensemble: Some(ensemble),
+                    is_restored: true,
+                    has_stayed_out: false,
+                    ..disk
+                };
             }
             *self.disk_mut(*id) = disk;
         }
@@ -174,7 +181,7 @@ impl Model {
             if !has_data(&id) && self.present(id, observation).iter().any(has_data) {
                 self.disk_mut(id).has_met_data = true;
             }
-            if !observation.serves(id) && observation.names(id, Exception::OtherEnsemble) {
+            if self.disk(id).is_restored && observation.names(id, Exception::OtherEnsemble) {
                 self.disk_mut(id).has_stayed_out = true;
             }
         }
@@ -240,8 +247,8 @@ impl Model {
                 || (own.writes.is_empty() && !other.writes.is_empty())
         };
         if self.servers[&id].kind == ServerKind::Java {
-            let has_stayed_out = present.iter().any(|it| self.disk(*it).has_stayed_out);
-            return own.files == Files::Blank && has_stayed_out;
+            return present.iter().any(|it| self.disk(*it).has_stayed_out)
+                && own.files == Files::Blank;
         }
         own.files == Files::ShortLog
             || own.has_met_data

@@ -327,8 +327,13 @@ fn waiting_text(
         reasons.push(format!("{} have data of different ensembles", list(foreign)));
     }
     if reasons.is_empty() {
-        reasons
-            .push("this server has restored data, and has met a Java voter with other data".into());
+        return format!(
+            "Waiting for {}, which may have writes that the others lack: this server has restored \
+             data and has stayed out of an older ensemble, and a Java voter does not tell whether it \
+             has lost writes. If they are lost, stop this server, move its version-2 away, and run \
+             `oxkeeper restore` again",
+            list(absent)
+        );
     }
     let reasons = reasons.join("; ");
     let is_replaced = |(_, integrity): &(_, Integrity)| integrity.awaited().is_some();

@@ -52,7 +52,7 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
                 has_answered(report)
                     && report.integrity().may_vote()
                     && !is_foreign(report, own)
-                    && !(was_opposed && is_empty_java(report))
+                    && !(was_opposed && report.status.is_none())
             };
             if is_opposed(voters) || !(voters.is_quorum(is_with_it) || voters.absent().is_empty()) {
                 Stance::StandBack
@@ -82,15 +82,11 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
     }
 }
 
-/// Whether this server has restored data, and a Java voter has data from before that restore. The
-/// server stays out, and so misses that voter's writes. From then on an empty Java voter is unsure:
-/// it may have lost them, and Java would replace the last copy.
+/// Whether this server has restored data, and a voter without an ensemble id, such as Java, has data
+/// from before that restore. The server stays out, and so misses that voter's writes. From then on no
+/// Java voter is sure: it may have lost them, and would not say so.
 pub(super) fn is_opposed(voters: &Voters<'_>) -> bool {
     voters.others().any(|(_, other)| predates_restore(other, voters.own))
-}
-
-fn is_empty_java(report: &Report) -> bool {
-    report.status.is_none() && !report.has_data()
 }
 
 /// Whether this server, which looks for a leader, is empty where another has history.
@@ -192,8 +188,8 @@ pub(super) fn wait_reason(voters: &Voters<'_>, search: Search) -> Option<Notice>
             _ => Some(Notice::StaysOut { others: others().map(|(server, _)| server).collect() }),
         };
     }
-    let has_empty_java = voters.others().any(|(_, other)| is_empty_java(other));
-    if own.is_restored() && search.was_opposed && has_empty_java && !absent.is_empty() {
+    let has_java = voters.others().any(|(_, other)| other.status.is_none());
+    if own.is_restored() && search.was_opposed && has_java && !absent.is_empty() {
         return waiting(Vec::new());
     }
     let best = chosen_history(voters).or_else(|| best_history(voters, search.has_oracle));

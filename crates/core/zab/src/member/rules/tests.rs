@@ -246,6 +246,11 @@ fn restored_data_that_has_met_java_data_does_not_replace_it_with_the_vote_of_an_
         assert_eq!(stance(voters, search), Stance::StandBack);
         assert!(matches!(wait_reason(voters, search), Some(Notice::Waiting { .. })));
     });
+    let mut all = [Kind::Restored, Kind::EmptyJava, Kind::Absent].map(|it| report(ServerId(2), it));
+    let restored = all[0].as_ref().unwrap().history_end();
+    all[1].as_mut().unwrap().vote = Some((ServerId(3), restored));
+    let found = with_reports(all, |voters| stance(voters, search));
+    assert_eq!(found, Stance::StandBack, "Java may only repeat the vote of a restored server");
     for others in [[Kind::EmptyJava, Kind::EmptyJava], [Kind::Restored, Kind::Absent]] {
         let found = with_voters([Kind::Restored, others[0], others[1]], |it| stance(it, search));
         assert_eq!(found, Stance::Stand, "{others:?}");
