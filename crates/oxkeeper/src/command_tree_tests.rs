@@ -12,7 +12,7 @@ use crate::cli::Cli;
 const OTHERS: &str = "server ensemble tls cli version purge txnlog snapshot snapshot-compare \
                       snapshot-summary accept-data-loss completions await-start write-config help";
 /// Numbers that are no amounts, and `bench --timeout-ms`, which has its unit in its name.
-const PLAIN_NUMBERS: &str = "id epoch above_epoch pid version admin_port timeout_ms";
+const PLAIN_NUMBERS: &str = "id ids member epoch above_epoch pid version admin_port timeout_ms";
 
 /// Each command that reaches a server, at any depth, with its full name.
 fn commands() -> Vec<(String, Command)> {

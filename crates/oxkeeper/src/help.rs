@@ -11,7 +11,7 @@ const GROUPS: [(&str, &str); 8] = [
     ("Coordination", "lock elect register discover config id"),
     (
         "Servers",
-        "server ensemble status console member migrate doctor top events limit session 4lw bench",
+        "server ensemble status console member settings migrate doctor top events limit session 4lw bench",
     ),
     ("Security", "user role access"),
     ("History and backup", "changes history undelete backup restore"),

@@ -17,6 +17,7 @@ mod java_command_line;
 mod members;
 mod program;
 mod scripts;
+mod settings;
 mod starved;
 mod stop;
 mod systemd;

@@ -8,6 +8,7 @@ const LAYERS: &[&str] = &[
     "tree_lock",
     "epoch_clock",
     "settings",
+    "live",
     "status",
     "observe",
     "access",

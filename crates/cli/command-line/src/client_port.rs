@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use net::Ports;
 use ops::Failure;
 use ops::admin_port::own_address;
-use ops::probe::ServerState;
+use ops::survey::{self, AskError, ServerState};
 use recipes::ClientSource;
 use tls::rustls::ClientConfig;
 use tokio::time::timeout;
@@ -43,17 +43,6 @@ pub struct ClientPort {
     pub settings: ClientSettings,
     /// Where this process finds the token, if not where the server says.
     pub token_dir: Option<PathBuf>,
-}
-
-/// Why a four-letter word got no answer. The text completes a sentence that begins with the server.
-#[derive(Debug, thiserror::Error)]
-pub enum AskError {
-    #[error("cannot be reached ({cause})")]
-    Unreachable { cause: String },
-    #[error("does not answer ({cause})")]
-    NoAnswer { cause: String },
-    #[error(transparent)]
-    Task(#[from] tokio::task::JoinError),
 }
 
 impl ClientPort {
@@ -142,26 +131,15 @@ impl ClientPort {
 
     /// Sends a four-letter word.
     pub async fn ask(&self, server: &Server, word: &str) -> Result<String, AskError> {
-        let asking = {
-            let server = server.clone();
-            let word = word.to_owned();
-            let tls = self.tls.clone();
-            tokio::task::spawn_blocking(move || {
-                net::ask_word_with(&server.host, server.port, &word, ASK_TIMEOUT, tls)
-            })
-        };
-        let answer = asking.await?;
-        let cause = match answer {
+        let cause = match survey::ask_word(server, word, ASK_TIMEOUT, self.tls.clone()).await {
             // A TLS alert begins with a control character.
             Ok(text) if text.starts_with(|c: char| c != '\u{15}') => return Ok(text),
             Ok(text) if text.is_empty() && speaks_tls(server).await != Some(true) => {
                 return Ok(text);
             }
             Ok(_) => "it has closed the connection".to_owned(),
-            Err(error) if error.is_unreachable() => {
-                return Err(AskError::Unreachable { cause: error.cause().to_string() });
-            }
-            Err(error) => error.cause().to_string(),
+            Err(AskError::NoAnswer { cause }) => cause,
+            Err(error) => return Err(error),
         };
         let mismatch = self.at(&server.to_string()).tls_mismatch().await;
         Err(AskError::NoAnswer { cause: mismatch.unwrap_or(cause + self.tls_advice()) })
@@ -169,7 +147,7 @@ impl ClientPort {
 
     /// Asks a server for its role, zxid and version.
     pub async fn ask_state(&self, server: &Server) -> Result<ServerState, AskError> {
-        Ok(ServerState::parse(&self.ask(server, "srvr").await?))
+        Ok(ServerState::parse(self.ask(server, "srvr").await?))
     }
 
     /// Gives a server's refusal of an administrator its cause, if that may be the server's release.

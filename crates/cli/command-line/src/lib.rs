@@ -15,12 +15,13 @@ pub mod private_file;
 mod progress;
 pub mod prompt;
 mod runtime;
+pub mod survey;
 mod tls_probe;
 mod usage;
 mod values;
 
 pub use addressing::{Contexts, Settings, Target, TargetArgs, parse_servers};
-pub use client_port::{AskError, ClientPort};
+pub use client_port::ClientPort;
 pub use client_settings::{ClientSettings, tls_for_words};
 pub use connection::{CLEANUP_TIMEOUT, Connection, outage};
 pub use folders::state_dir;

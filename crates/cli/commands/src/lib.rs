@@ -29,8 +29,10 @@ mod register;
 mod reports;
 mod retry;
 mod session;
+mod settings;
 pub mod shutdown;
 mod status;
+mod table;
 mod tls;
 mod top;
 
@@ -99,6 +101,8 @@ pub enum Command {
     History(history::Args),
     /// List, add, remove, replace or recover the servers of an ensemble, or move its leader
     Member(member::Args),
+    /// Show, compare or reload the settings of running servers
+    Settings(settings::Args),
     /// Back up an ensemble to a directory or to S3, once or continuously
     Backup(backup::BackupArgs),
     /// Restore a data directory or a subtree as it was at any moment
@@ -138,6 +142,7 @@ impl Command {
             Command::Events(args) => run!("events", args, FAILURE),
             Command::Limit(args) => run!("limit", args, FAILURE),
             Command::Session(args) => run!("session", args, FAILURE),
+            Command::Settings(args) => run!("settings", args, FAILURE),
             Command::User(args) => run!("user", args, FAILURE),
             Command::Role(args) => run!("role", args, FAILURE),
             Command::Access(args) => run!("access", args, FAILURE),

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 const EXAMPLES: &str = "\
 Examples:
   oxkeeper session list
+  oxkeeper session list --user kafka
   oxkeeper session close 0x1000a3f20001   its ephemeral nodes go, and its client sees an expiry
 
 `oxkeeper top --owner PATH` names the session behind a node. It needs an administrator.";
@@ -32,7 +33,11 @@ pub struct Args {
 enum Action {
     /// Print the sessions of the ensemble
     #[command(after_help = EXAMPLES)]
-    List,
+    List {
+        /// Only those whose connection has logged in under this name
+        #[arg(long, value_name = "NAME")]
+        user: Option<String>,
+    },
     /// End a session, as if it had expired
     #[command(after_help = EXAMPLES)]
     Close {
@@ -53,10 +58,14 @@ impl Args {
             Err(failure) => return Err(unsupported(&target, output).await.unwrap_or(failure)),
             Ok(listing) => listing,
         };
-        let Action::Close { id, yes } = &self.action else {
-            let print =
-                |(_, session): &(&Url, Session)| output.result(line(session), &json!(session));
-            return sessions.values().try_for_each(print).map(|()| 0);
+        let (id, yes) = match &self.action {
+            Action::Close { id, yes } => (id, yes),
+            Action::List { user } => {
+                let all = sessions.values().map(|(_, session)| session);
+                let mut wanted =
+                    all.filter(|it| user.as_ref().is_none_or(|user| it.users.contains(user)));
+                return wanted.try_for_each(|it| output.result(line(it), &json!(it))).map(|()| 0);
+            }
         };
         let Some((server, session)) = sessions.get(id) else {
             let text = format!(
@@ -98,6 +107,8 @@ fn line(row: &Session) -> String {
     let mut line = format!("{session} timeout={timeout_ms}ms ephemerals={ephemerals}");
     line.extend(row.server.map(|server| format!(" server={server}")));
     line.extend(row.address.iter().map(|address| format!(" address={address}")));
+    line.extend(row.users.iter().map(|user| format!(" user={user}")));
+    line.extend(row.plain.map(|is_plain| if is_plain { " plain" } else { " tls" }));
     escape_controls(&(line + if row.local { " local" } else { "" }))
 }
 

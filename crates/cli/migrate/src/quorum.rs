@@ -8,7 +8,7 @@ use command_line::{Failure, parse_servers};
 use config::{Config, Member, ServerId, SystemProperties};
 use futures_util::future::join_all;
 use membership::Configuration;
-use ops::probe::server_id_of;
+use ops::survey::server_id_of;
 
 use crate::process::Process;
 use crate::site::Site;

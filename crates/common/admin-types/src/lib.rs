@@ -1,5 +1,5 @@
 //! The formats that servers share with commands: the stored [`limits`]; the [`report`] of a server's
-//! load, [`slow`] requests or [`events`], with its [`query`]; the [`members`] of an ensemble; the
+//! load, [`slow`] requests or [`events`], with its [`query`]; the [`members`] of an ensemble and their [`settings`]; the
 //! [`txn_header`] of a backup; and the [`token`] that makes an administrator.
 
 pub mod events;
@@ -9,6 +9,7 @@ pub mod query;
 pub mod report;
 pub mod routes;
 pub mod sessions;
+pub mod settings;
 pub mod slow;
 mod tenant;
 pub mod token;

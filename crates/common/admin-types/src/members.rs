@@ -7,7 +7,7 @@ use proto::Zxid;
 use serde::{Deserialize, Serialize};
 
 /// An ensemble as one of its servers sees it.
-#[derive(Debug, Default, Deserialize, Serialize)]
+#[derive(Debug, Clone, Default, Deserialize, Serialize)]
 pub struct List {
     /// The server that has answered.
     pub server: i64,
@@ -21,10 +21,19 @@ pub struct List {
     pub tick_time: i64,
     pub init_limit: i64,
     pub sync_limit: i64,
+    /// Whether a leader transfer or a reconfiguration is in progress.
+    #[serde(default)]
+    pub is_changing: bool,
+    /// The lines `group.N` and `weight.N` of the server list.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<String>,
     pub members: Vec<Member>,
+    /// Only another member is told this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub standing: Option<Standing>,
 }
 
-#[derive(Debug, Default, Deserialize, Serialize)]
+#[derive(Debug, Clone, Default, Deserialize, Serialize)]
 pub struct Member {
     pub id: i64,
     /// Its line in the server list.
@@ -39,10 +48,69 @@ pub struct Member {
     pub version: Option<String>,
     /// Why the server could not be asked.
     pub problem: Option<String>,
-    /// It has answered on neither its client port nor its election port. A firewall may be the cause,
-    /// so changes of the server list go by `role` alone.
+    /// It has answered on neither its client port nor its election port. A firewall may be the cause.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_silent: bool,
+    #[serde(default)]
+    pub health: Health,
+    /// Why it is not healthy.
+    #[serde(default)]
+    pub reason: Option<String>,
+}
+
+/// Whether a member can be relied on while another one is stopped.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Health {
+    /// It is ready. If it is a follower, the leader also has its recent acknowledgements.
+    Healthy,
+    Unhealthy,
+    /// It or its leader does not tell.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+/// What an Oxkeeper server says about itself, and about the members that it hears.
+///
+/// It is a line of the answer to `srvr` if [`Standing::ARGUMENT`] follows that word. So it needs no
+/// port or permission that `srvr` does not need.
+#[derive(Debug, Clone, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Standing {
+    /// Its `myid`; 0 if it is standalone.
+    pub id: i64,
+    pub role: Role,
+    #[serde(with = "hex_zxid")]
+    pub zxid: Option<Zxid>,
+    pub version: Option<String>,
+    /// Whether it was started as an observer.
+    pub is_observer: bool,
+    /// The established leader with which it is in contact, which may be itself.
+    pub leader: Option<i64>,
+    pub epoch: u32,
+    /// Why it is not ready.
+    pub fault: Option<String>,
+    /// Its learners that are synchronized and alive, and owe no acknowledgement.
+    pub acknowledging: Vec<i64>,
+    /// Whether it leads a transfer or a reconfiguration.
+    pub is_changing: bool,
+}
+
+impl Standing {
+    /// It has the place of the mask of `stmk`, and asks for the counters too.
+    pub const ARGUMENT: &[u8; 8] = b"counters";
+    const LABEL: &str = "Standing: ";
+
+    /// Finds the line in an answer.
+    pub fn parse(answer: &str) -> Option<Self> {
+        serde_json::from_str(Srvr(answer).field(Self::LABEL)?).ok()
+    }
+
+    /// The added line of `srvr`.
+    pub fn line(&self) -> String {
+        format!("{}{}\n", Self::LABEL, serde_json::json!(self))
+    }
 }
 
 /// What a server is doing at the moment.
@@ -90,9 +158,13 @@ impl List {
 }
 
 impl Member {
-    /// A server that cannot be asked counts as up: the leader checks the quorum too.
+    /// Whether it takes part in the ensemble, and nothing is known against its health.
     pub fn is_up(&self) -> bool {
-        self.role.has_leader() || self.role == Role::Unknown
+        self.role.has_leader() && self.health != Health::Unhealthy
+    }
+
+    pub fn is_healthy(&self) -> bool {
+        self.health == Health::Healthy
     }
 
     /// Host, quorum port and election port.
@@ -164,12 +236,12 @@ mod tests {
     fn a_member_of_any_release_is_passed_on_unchanged() {
         for (role, zxid, is_up) in [
             ("leader", Some("0x100000002"), true),
-            ("unknown", None, true),
+            ("unknown", None, false),
             ("witness", Some("0xffffffffffffffff"), false),
         ] {
             let sent = json!({
                 "id": 1, "address": null, "voter": true, "role": role, "zxid": zxid, "lag": null,
-                "version": null, "problem": null,
+                "version": null, "problem": null, "health": "unknown", "reason": null,
             });
             let member: Member = serde_json::from_value(sent.clone()).unwrap();
             assert_eq!(member.role.name(), role);

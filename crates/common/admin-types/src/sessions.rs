@@ -29,6 +29,12 @@ pub struct Session {
     pub server: Option<i64>,
     /// The address and port of its client.
     pub address: Option<String>,
+    /// The names under which its connection has logged in.
+    #[serde(default)]
+    pub users: Vec<String>,
+    /// Whether its connection is without TLS.
+    #[serde(default)]
+    pub plain: Option<bool>,
 }
 
 impl List {

@@ -28,6 +28,9 @@ pub fn parse_threshold_ms(text: &[u8]) -> Result<u32, String> {
 pub struct SlowReport {
     /// Faster requests are not kept.
     pub threshold_ms: i64,
+    /// Set if the server has run for less than [`KEPT_MINUTES`]. It keeps no request from before its start.
+    #[serde(default)]
+    pub started_ms_ago: Option<i64>,
     /// The slowest first.
     pub requests: Vec<SlowRequest>,
 }

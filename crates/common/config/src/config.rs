@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use membership::ListenAddress;
 use net::IpPreference;
-use proto::DigestAlgorithm;
+use proto::{DigestAlgorithm, ServerId};
 
 use crate::ensemble::Ensemble;
-use crate::{Console, Extensions, JmxAttributes, Note, Prometheus, SaslSettings, SystemProperties};
+use crate::{
+    Console, Extensions, JmxAttributes, Note, Prometheus, Property, SaslSettings, SystemProperties,
+};
 
 /// Everything a server needs to start. Values are validated, and field names carry their units.
 #[derive(Debug, Clone)]
@@ -19,6 +21,10 @@ pub struct Config {
     pub source: Source,
     /// The text of the file as read, empty without one.
     pub file_text: String,
+    /// The entries of the file, by key.
+    pub(crate) file_entries: BTreeMap<String, Property>,
+    /// The `-D` options alone, with which the file is read again.
+    pub(crate) process_properties: SystemProperties,
     /// Holds `myid`, the script's pid file and `version-2` with the snapshots.
     pub data_dir: PathBuf,
     /// Holds `version-2` with the transaction logs; often the same directory.
@@ -65,6 +71,8 @@ pub struct Config {
     pub path_stats: Option<PathStats>,
     /// The subtrees whose reads are linearizable.
     pub linearizable_reads: Vec<String>,
+    /// `oxkeeper.preferredLeaders`, the most preferred first.
+    pub preferred_leaders: Vec<ServerId>,
     /// The server list and the settings between servers.
     pub ensemble: Ensemble,
     /// All effective properties: `-D` options, overridden by the file.

@@ -12,6 +12,7 @@
 pub mod cgroup;
 mod config;
 mod console;
+mod effective;
 mod ensemble;
 pub mod environment;
 mod error;
@@ -34,6 +35,7 @@ mod prometheus;
 mod properties_file;
 mod protection;
 mod quorum_tuning;
+mod reread;
 mod sasl_settings;
 pub mod secrets;
 mod sections;
@@ -57,6 +59,7 @@ pub use config::{
     Storage, Tree,
 };
 pub use console::{Console, ConsoleMode};
+pub use effective::{Effective, Value, of_server_list};
 pub use ensemble::{Ensemble, MultiAddress, QuorumSasl, QuorumTls};
 pub use error::Error;
 pub use exit_code::ExitCode;

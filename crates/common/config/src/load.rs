@@ -1,5 +1,6 @@
 //! Puts a [`Config`] together from its sources.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use bounded::Limit;
@@ -11,8 +12,8 @@ use crate::secrets::hide_in_text;
 use crate::settings::{self, Settings};
 use crate::static_file::StaticFile;
 use crate::{
-    Config, Ensemble, Error, Extensions, JmxAttributes, ListenAddress, Member, Membership,
-    MultiAddress, Note, Origin, Prometheus, Properties, Quorum, QuorumSasl, QuorumTls,
+    Config, Ensemble, Entry, Error, Extensions, JmxAttributes, ListenAddress, Member, Membership,
+    MultiAddress, Note, Origin, Prometheus, Properties, Property, Quorum, QuorumSasl, QuorumTls,
     QuorumTuning, Role, ServerId, Source, SystemProperties, list_choice, preflight,
     properties_file, sections, security, text, tls_dir, values,
 };
@@ -64,7 +65,15 @@ impl Config {
         let loaded = Self::from_lines(path, &file, properties.clone(), notes);
         let written =
             Written::new(Some((path, &file_text, &file)), properties, loaded.as_ref().ok());
-        Ok((loaded.map(|config| Self { file_text, ..config }), written))
+        let entry = |entry: &Entry| {
+            let origin = Origin::File { path: path.to_owned(), line: entry.line };
+            let value = values::trim(&entry.value).to_owned();
+            (values::trim(&entry.key).to_owned(), Property { value, origin })
+        };
+        let file_entries = file.iter().map(entry).collect();
+        let process_properties = properties.clone();
+        let complete = |config| Self { file_text, file_entries, process_properties, ..config };
+        Ok((loaded.map(complete), written))
     }
 
     fn from_lines(
@@ -188,6 +197,8 @@ impl Config {
         sections::check_classes(settings, read.has_client_tls())?;
         Ok(Self {
             file_text: String::new(),
+            file_entries: BTreeMap::new(),
+            process_properties: SystemProperties::default(),
             data_dir,
             data_log_dir,
             tick_time_ms: read.tick_time_ms,
@@ -211,6 +222,7 @@ impl Config {
             ip_preference: IpPreference::from_properties(|name| settings.text(name)),
             path_stats: sections::path_stats(settings, &mut notes)?,
             linearizable_reads: crate::linearizable_reads::read(settings)?,
+            preferred_leaders: sections::preferred_leaders(settings)?,
             ensemble: between_servers(&read, settings)?,
             source,
             properties,

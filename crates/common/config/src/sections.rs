@@ -7,7 +7,8 @@ use crate::static_file::StaticFile;
 use crate::{
     Admin, Audit, Auth, AuthProvider, Compression, ConnectionThrottle, Console, DigestAlgorithm,
     Error, FourLetterWords, Limits, Listeners, Metrics, MetricsProvider, Note, Origin, PathStats,
-    Purge, RequestThrottle, SaslSettings, Size, Source, Storage, SystemProperties, Tree, values,
+    Purge, RequestThrottle, SaslSettings, ServerId, Size, Source, Storage, SystemProperties, Tree,
+    values,
 };
 
 pub fn listeners(read: &StaticFile, settings: Settings<'_>, notes: &mut Vec<Note>) -> Listeners {
@@ -187,6 +188,15 @@ fn memory_limit(settings: Settings<'_>) -> Result<Option<Size>, Error> {
              no limit",
         )),
     }
+}
+
+pub fn preferred_leaders(settings: Settings<'_>) -> Result<Vec<ServerId>, Error> {
+    let Some((name, text)) = settings.own_entry("oxkeeper.preferredLeaders") else {
+        return Ok(Vec::new());
+    };
+    let ids = values::comma_list(text).into_iter().map(|id| values::strict_i64(&id).map(ServerId));
+    ids.collect::<Option<_>>()
+        .ok_or_else(|| settings.unusable(&name, "must be server ids with commas, such as 1,2"))
 }
 
 pub fn request_throttle(settings: Settings<'_>) -> RequestThrottle {

@@ -29,7 +29,7 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub struct History {
     files: LogFiles,
-    memory_max_bytes: usize,
+    memory_max_bytes: AtomicUsize,
     room_bytes: AtomicUsize,
     records_always: bool,
     is_recording: AtomicBool,
@@ -91,7 +91,7 @@ impl History {
         };
         History {
             files,
-            memory_max_bytes,
+            memory_max_bytes: AtomicUsize::new(memory_max_bytes),
             room_bytes: AtomicUsize::new(usize::MAX),
             records_always,
             is_recording: AtomicBool::new(records_always),
@@ -132,8 +132,13 @@ impl History {
         drop(tail);
     }
 
+    /// Changes the limit that [`History::new`] was given.
+    pub fn set_memory_max(&self, bytes: usize) {
+        self.memory_max_bytes.store(bytes, Relaxed);
+    }
+
     fn max_bytes(&self) -> usize {
-        self.memory_max_bytes.min(self.room_bytes.load(Relaxed))
+        self.memory_max_bytes.load(Relaxed).min(self.room_bytes.load(Relaxed))
     }
 
     /// Reports the state of the peer, and all or none of what it has applied since the last call.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use admin_types::members::Role;
 use serde::Serialize;
 
 use crate::evidence::{Evidence, Server};
@@ -37,7 +38,8 @@ impl Report {
         looked_at.extend(reported.iter().map(|member| {
             format!("server {} ({})", member.id, ops::escape_controls(member.role.name()))
         }));
-        for member in reported.iter().filter(|member| member.is_up() && !member.is_silent) {
+        let may_serve = |role: &Role| role.has_leader() || *role == Role::Unknown;
+        for member in reported.iter().filter(|it| may_serve(&it.role) && !it.is_silent) {
             if let Some(problem) = &member.problem {
                 not_seen.push(format!("server {}: {}", member.id, ops::escape_controls(problem)));
             }

@@ -6,7 +6,7 @@
 //! | [`access`] | users and roles |
 //! | [`limits`] | the limits of tenants |
 //! | [`reports`] | load, slow requests and events |
-//! | [`probe`] | what a server says about itself in `srvr` |
+//! | [`survey`] | the role and the health of every member |
 //! | [`admin_port`] | the HTTP client of the admin port |
 //!
 //! Invariant: this code also runs inside a server, so it returns values. It prints nothing, and asks
@@ -19,10 +19,10 @@ mod failure;
 pub mod limits;
 mod moment;
 mod path_checks;
-pub mod probe;
 pub mod reports;
 pub mod runtime;
 pub mod subtree;
+pub mod survey;
 mod text;
 pub mod trust;
 

@@ -35,7 +35,7 @@ const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /a
     POST /api/access, GET /api/access/explain, GET /api/access/refusals, GET /api/events, \
     GET /api/slow, PUT /api/slow, PUT /slow_threshold, GET /access_status, \
     GET /log_level, POST /console_link, GET /commands/snapshot, POST /commands/restore, \
-    POST /commands/shed_connections";
+    POST /commands/shed_connections, GET /settings, POST /settings/reload";
 
 #[derive(Clone, Copy)]
 enum Audience {

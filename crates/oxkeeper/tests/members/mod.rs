@@ -1,5 +1,7 @@
 //! `oxkeeper member` and `oxkeeper session`.
 
+mod maintenance;
+
 use proto::OpCode;
 use rustix::process::Signal;
 use serde_json::json;

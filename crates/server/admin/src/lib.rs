@@ -18,6 +18,7 @@
 //! | `/members/...` | `members`: the server list, leader transfer, reconfiguration |
 //! | `/servers/ID/...` | `members::forward`: a route of another member |
 //! | `/sessions/...` | `sessions`: lists sessions, and closes one |
+//! | `/settings/...` | `settings`: the running settings, and their reload |
 //! | any, on the port of `-javaagent` | `jmx`: the page of the JMX exporter |
 //! | `/backup/...` | `backup`: snapshots and transactions for `oxkeeper backup` and `undelete` |
 //! | `/console_link`, `/console/sign-in` | `console::sign_in`: a link for a browser, and its use |
@@ -36,6 +37,7 @@ mod jmx;
 mod members;
 mod router;
 mod sessions;
+mod settings;
 
 pub use authorization::access::Access;
 pub use authorization::gate::Action;

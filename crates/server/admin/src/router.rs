@@ -18,7 +18,7 @@ use super::commands::{self, dispatch};
 use super::context::Admin;
 use super::diagnostics::{access_status, health, load, log_level, metrics, ports, top_paths};
 use super::jmx::Exporter;
-use super::{api, backup, changes, console, members, sessions};
+use super::{api, backup, changes, console, members, sessions, settings};
 
 /// All routes and commands of an admin port with this configuration.
 pub fn admin_routes(config: &Config) -> Routes<impl Sized + use<>> {
@@ -69,6 +69,12 @@ fn routes_without_console() -> Routes<Arc<Admin>> {
         .route(&format!("POST {CONSOLE_LINK}"), Requirement::SignIn, console::sign_in::link)
         .route("GET /sessions", sessions::LIST, sessions::list)
         .route("POST /sessions/close", sessions::CLOSE, sessions::close)
+        .route(&format!("GET {}", admin_types::settings::ROUTE), observe("settings"), settings::get)
+        .route(
+            &format!("POST {}", admin_types::settings::RELOAD_ROUTE),
+            operate("reloadSettings"),
+            settings::reload,
+        )
         .route("GET /top_paths", observe("topPaths"), top_paths::top)
         .route("GET /changes", Client, changes::get)
         .merge(metrics_routes())

@@ -1,6 +1,6 @@
 //! `GET /sessions` and `POST /sessions/close`: lists the sessions of the ensemble, and ends one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,6 +12,7 @@ use axum::extract::{Query, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 use futures_util::future::join_all;
+use peer::auth::primary_ids;
 use peer::{Peer, SessionInfo};
 use proto::SessionId;
 use rbac::Capability::{Observe, Operate};
@@ -112,12 +113,15 @@ fn with_missing(error: RouteError, missing: BTreeMap<i64, String>) -> RouteError
 }
 
 fn describe(server: &ServerHandle, sessions: &[SessionInfo]) -> Vec<Session> {
-    let addresses: BTreeMap<_, _> =
-        server.connections().into_iter().map(|conn| (conn.id, conn.address)).collect();
+    let connections: BTreeMap<_, _> =
+        server.connections().into_iter().map(|conn| (conn.id, conn)).collect();
     let row = |session: &SessionInfo| {
-        let address = session.conn.and_then(|conn| addresses.get(&conn));
+        let conn = session.conn.and_then(|conn| connections.get(&conn));
         let address =
-            address.map(|address| SocketAddr::new(address.ip().to_canonical(), address.port()));
+            conn.map(|it| SocketAddr::new(it.address.ip().to_canonical(), it.address.port()));
+        let logins = conn.into_iter().flat_map(|conn| primary_ids(&conn.ids));
+        let names = logins.filter(|id| id.scheme() != "ip").map(|id| server.rules().user_name(id));
+        let users: BTreeSet<&str> = names.filter(|name| !name.is_empty()).collect();
         Session {
             session: session.id.to_string(),
             timeout_ms: session.timeout_ms.into(),
@@ -125,6 +129,8 @@ fn describe(server: &ServerHandle, sessions: &[SessionInfo]) -> Vec<Session> {
             ephemerals: server.tree().ephemeral_count_of(session.id) as u64,
             server: (address.is_some() || session.is_local).then(|| server.id()),
             address: address.map(|address| address.to_string()),
+            users: users.into_iter().map(str::to_owned).collect(),
+            plain: conn.and_then(|conn| conn.is_plain),
         }
     };
     sessions.iter().map(row).collect()

@@ -123,6 +123,12 @@ impl LogLevel for Log {
         self.outputs.set_level(outputs::level_of(level));
         self.apply();
     }
+
+    fn reload(&self, start: &Config, new: &Config) {
+        let [start, new] = [start, new].map(|config| java_config::translate(config).properties);
+        self.outputs.reload_levels(&start, &new);
+        self.apply();
+    }
 }
 
 /// Audit events have a threshold of their own, see [`Outputs`].

@@ -155,6 +155,15 @@ impl Outputs {
         }
     }
 
+    /// The console takes its level from `new`, and the file from `start`.
+    pub(super) fn reload_levels(&self, start: &SystemProperties, new: &SystemProperties) {
+        let mut state = self.lock();
+        state.console.level = threshold(new, "zookeeper.console.threshold");
+        if let Some(file) = &mut state.file {
+            file.level = threshold(start, "zookeeper.log.threshold");
+        }
+    }
+
     pub(super) fn write(&self, record: &Record<'_>, kind: Kind) {
         let state = self.lock();
         if let Some(audit) = state.audit.as_ref().filter(|_| kind == Kind::Audit) {

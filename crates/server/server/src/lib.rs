@@ -17,6 +17,7 @@
 //! | `memory` | the shares of `oxkeeper.memoryLimit`, also for requests to the admin port |
 //! | `access` | who may administer, on both ports |
 //! | `observe` | metrics, audit log, log texts |
+//! | `live` | the values of the settings that a reload changes |
 //!
 //! Invariant: threads exchange batches, and a thread is woken only if it sleeps.
 
@@ -29,6 +30,7 @@ mod epoch_clock;
 mod failure;
 mod four_letter;
 mod limits;
+mod live;
 mod memory;
 mod observe;
 mod pipeline;

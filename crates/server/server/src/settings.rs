@@ -187,7 +187,7 @@ pub(crate) fn history(config: &Config, vfs: Arc<dyn Vfs>) -> History {
 
 /// The memory for recent transactions. The budget does not count them, so they must fit into the
 /// margin above the limit.
-fn recent_history_bytes(memory_limit: Option<usize>) -> usize {
+pub(crate) fn recent_history_bytes(memory_limit: Option<usize>) -> usize {
     const MAX_BYTES: usize = 64 << 20;
     memory_limit.map_or(MAX_BYTES, |limit| (limit / 8).min(MAX_BYTES))
 }

@@ -13,6 +13,7 @@ use tree::{DataTree, Watches};
 
 use crate::access::{AccessLog, Browsers, OwnToken, PasswordChecks, PasswordThrottle, Policy};
 use crate::clock::Clock;
+use crate::live::{Live, Reloadable};
 use crate::memory::MemoryUsage;
 use crate::observe::disk::DiskStatus;
 use crate::observe::events::Events;
@@ -30,7 +31,9 @@ use crate::tree_lock::TreeLock;
 /// `tree` is locked before `watches`. No thread locks `tree` twice, which deadlocks as soon as a
 /// writer waits. `ARCHITECTURE.md` has the whole lock order.
 pub(crate) struct Shared {
+    /// As of the start. `live` has the values that a reload changes.
     pub(crate) config: Config,
+    pub(crate) live: Live,
     pub(crate) clock: Clock,
     pub(crate) rules: Arc<Rules>,
     pub(crate) policy: Policy,
@@ -64,6 +67,7 @@ impl Shared {
         let events = Arc::new(Events::new(clock));
         Shared {
             clock,
+            live: Live::new(Reloadable::of(&config)),
             policy: Policy::new(&config, &rules),
             token: OwnToken::new(token),
             browsers: Browsers::default(),
@@ -106,6 +110,12 @@ impl Shared {
         if let Err(why) = self.rules.access.load(&tree, crate::clock::wall_ms()) {
             tracing::error!("{why}");
         }
+    }
+
+    /// Sets the threshold of slow requests until the next reload or restart.
+    pub(crate) fn set_slow_threshold(&self, threshold_ms: u32) {
+        self.slow_requests.configure(Some(threshold_ms.into()));
+        self.live.overrides().insert("request.warningthresholdms", threshold_ms.to_string());
     }
 
     pub(crate) fn watches(&self) -> MutexGuard<'_, Watches> {

@@ -105,6 +105,11 @@ impl Status {
         }
     }
 
+    /// Whether the data is loaded, and no stop has begun.
+    pub fn is_running(&self) -> bool {
+        matches!(self.state(), State::Serving | State::Electing)
+    }
+
     /// Counts a server list that is queued for the disk. A server that has just started rewrites
     /// its configuration files before it serves, as Java does.
     pub(crate) fn begin_writing_view(&self) {

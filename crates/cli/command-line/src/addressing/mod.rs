@@ -145,13 +145,18 @@ impl Target {
 
     /// This target by its servers, which must be of one ensemble. A named admin port counts only if
     /// it shows to be theirs.
-    pub async fn by_servers(mut self) -> Result<Self, Failure> {
+    pub async fn by_servers(self) -> Result<Self, Failure> {
         self.refuse_two_ensembles(BRIEF_COMPARISON).await?;
         self.refuse_mixed_servers().await?;
+        Ok(self.preferring_servers())
+    }
+
+    /// As [`Target::by_servers`], without its checks.
+    pub(crate) fn preferring_servers(mut self) -> Self {
         if self.servers.is_some() {
             self.later_admin = self.admin.take().or(self.later_admin);
         }
-        Ok(self)
+        self
     }
 
     /// `--servers` together with the `OXKEEPER_ADMIN` that it overrides, for servers that are too old
@@ -272,6 +277,11 @@ impl Target {
     /// As [`Target::admin`], for a command that runs on, and so may need a server that is down now.
     pub async fn admin_with_spares(&self) -> Result<AdminClient, Failure> {
         self.routes(Wanted::AlsoSpares).await
+    }
+
+    /// As [`Target::admin`], for a command that can do without, and so does not wait for silent servers.
+    pub(crate) async fn admin_if_at_hand(&self) -> Result<AdminClient, Failure> {
+        self.routes(Wanted::IfAtHand).await
     }
 
     /// As [`Target::admin`], for Java's admin commands, which a client port does not serve.

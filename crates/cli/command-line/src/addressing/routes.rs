@@ -5,19 +5,23 @@ use std::time::Duration;
 
 use admin_types::routes::CLIENT_PORT_PREFIX;
 use client::Server;
-use futures_util::future::join_all;
 use net::{Ports, is_loopback};
 use ops::admin_port::{AdminClient, Error, Options, Url, is_client_port, own_address, parse_url};
+use ops::survey::{AskError, at_once};
 use ops::{Failure, FailureKind, said_once};
 use tokio::time::timeout;
 
 use super::discovery::candidates;
 use super::{Target, parse_servers};
-use crate::client_port::{AskError, ClientPort};
+use crate::client_port::ClientPort;
 use crate::tls_probe::speaks_tls;
 
 /// Only a tunnel leads to another machine's loopback port, so a firewall's silence is not awaited.
 const HIDDEN_PORT_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the other servers are awaited once one can be used. That one passes requests on.
+const OTHERS_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a caller that can do without the routes awaits the others, once a server has answered.
+const AT_HAND_TIMEOUT: Duration = Duration::from_millis(500);
 const NEEDS_LOGIN: &str = "this needs an administrator. Run it on a server's host as root or as \
     the server's account, or pass --auth digest:USER:PASSWORD; `oxkeeper access init USER` on such \
     a host creates the first user";
@@ -29,6 +33,8 @@ pub(super) enum Wanted {
     /// Also the client ports that fail now, if the caller may be admitted there later.
     AlsoSpares,
     AdminPort,
+    /// As `EitherPort`, for a caller that can do without the routes.
+    IfAtHand,
 }
 
 /// Why a server's admin port cannot be used.
@@ -64,6 +70,10 @@ struct NoRoutes {
 }
 
 impl NoRoutes {
+    fn late() -> Self {
+        NoRoutes { client_port: None, tls_advice: None, admin_port: AskError::late().into() }
+    }
+
     fn is_down(&self) -> bool {
         matches!(self.admin_port, AdminNotFound::Ask(AskError::Unreachable { .. }))
     }
@@ -80,12 +90,22 @@ impl Target {
         let port = self.client_port_at(self.name(), self.has_tls_files())?;
         let options = Options { client_port_tls: port.tls.clone(), ..self.logged_in() };
         let servers = parse_servers(self.name())?;
-        let answers =
-            join_all(servers.iter().map(|server| self.routes_of(&port, server, &options, wanted)));
+        let asks = servers.iter().map(|server| self.routes_of(&port, server, &options, wanted));
+        let answers = at_once(asks.collect(), |answers| {
+            let mut answers = answers.iter().flatten();
+            match wanted {
+                Wanted::IfAtHand => {
+                    let is_up =
+                        |it: &Result<_, NoRoutes>| !it.as_ref().is_err_and(NoRoutes::is_down);
+                    answers.any(is_up).then_some(AT_HAND_TIMEOUT)
+                }
+                _ => answers.any(Result::is_ok).then_some(OTHERS_TIMEOUT),
+            }
+        });
         let mut found: Vec<(Url, Ports)> = Vec::new();
         let mut problems = Vec::new();
         for (server, answer) in servers.iter().zip(answers.await) {
-            match answer {
+            match answer.unwrap_or(Err(NoRoutes::late())) {
                 Ok(routes) => found.push(routes),
                 Err(problem) => problems.push((server, problem)),
             }

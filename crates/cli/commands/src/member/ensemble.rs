@@ -7,10 +7,10 @@ use command_line::{Failure, Output, Target, exit_code};
 use ops::admin_port::{self, AdminClient, Error, Method, Url};
 use serde_json::Value;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
+use super::progress::Waiting;
+
 /// How long an ensemble may be unable to take a step, for example without a leader.
 const RETRY_MAX: Duration = Duration::from_secs(20);
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(super) struct Ensemble {
     /// For plans.
@@ -18,29 +18,17 @@ pub(super) struct Ensemble {
     client: AdminClient,
     /// In the order in which they are asked.
     servers: Vec<Url>,
-    output: Output,
-    began: Instant,
-    timeout: Duration,
+    waiting: Waiting,
     failing_since: Option<Instant>,
-    last_note: Option<(String, Instant)>,
 }
 
 impl Ensemble {
     pub async fn open(target: &Target, timeout: Duration, output: Output) -> Result<Self, Failure> {
         let client = target.admin().await?;
         let servers = client.urls().to_vec();
-        let began = Instant::now();
         let name = servers.iter().map(Url::authority).collect::<Vec<_>>().join(",");
-        Ok(Ensemble {
-            name,
-            client,
-            servers,
-            output,
-            began,
-            timeout,
-            failing_since: None,
-            last_note: None,
-        })
+        let waiting = Waiting::new(timeout, output);
+        Ok(Ensemble { name, client, servers, waiting, failing_since: None })
     }
 
     pub async fn list(&self) -> Result<List, Failure> {
@@ -141,30 +129,23 @@ impl Ensemble {
         if lasted > RETRY_MAX {
             return Err(Failure::new(problem));
         }
-        self.pause(problem).await
+        self.waiting.pause().await.then_some(()).ok_or_else(|| timed_out(problem))
     }
 
     /// Reports what is waited for, and pauses.
     pub async fn wait(&mut self, progress: &str) -> Result<(), Failure> {
         self.failing_since = None;
-        let is_new = self.last_note.as_ref().is_none_or(|(last, at)| {
-            at.elapsed() >= if last == progress { PROGRESS_INTERVAL } else { 5 * POLL_INTERVAL }
-        });
-        if is_new {
-            self.output.note(progress);
-            self.last_note = Some((progress.to_owned(), Instant::now()));
-        }
-        self.pause(progress).await
+        self.waiting
+            .report_and_pause(progress)
+            .await
+            .then_some(())
+            .ok_or_else(|| timed_out(progress))
     }
+}
 
-    async fn pause(&self, state: &str) -> Result<(), Failure> {
-        if self.began.elapsed() >= self.timeout {
-            let message = format!("timed out: {state}. Run the command again to continue");
-            return Err(Failure::new(message).with_exit_code(exit_code::TIMED_OUT));
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-        Ok(())
-    }
+fn timed_out(state: &str) -> Failure {
+    let message = format!("timed out: {state}. Run the command again to continue");
+    Failure::new(message).with_exit_code(exit_code::TIMED_OUT)
 }
 
 async fn list_of(client: &AdminClient, server: &Url) -> Result<List, Error> {

@@ -1,7 +1,7 @@
 //! Prints the members of an ensemble as a table.
 
-use admin_types::members::List;
-use command_line::{Outcome, Output, escape_controls};
+use admin_types::members::{Health, List, Member};
+use command_line::{Outcome, Output};
 use serde_json::json;
 
 pub(super) fn print(list: &List, output: Output) -> Outcome {
@@ -17,29 +17,28 @@ pub(crate) fn note_problems(list: &List, output: Output) {
     for member in &list.members {
         if let Some(problem) = &member.problem {
             output.note(&format!("server {}: {problem}", member.id));
+        } else if let Some(reason) = &member.reason
+            && member.role.has_leader()
+            && member.health == Health::Unhealthy
+        {
+            output.note(&format!("server {} is not healthy: {reason}", member.id));
         }
     }
 }
 
 pub(crate) fn table(list: &List) -> String {
-    let cell = |text: Option<&str>| escape_controls(text.unwrap_or("-"));
-    let mut rows =
-        vec![["ID", "ROLE", "VOTER", "ZXID", "LAG", "VERSION", "ADDRESS"].map(String::from)];
-    rows.extend(list.members.iter().map(|member| {
-        [
+    let cell = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
+    let row = |member: &Member| {
+        vec![
             member.id.to_string(),
-            cell(Some(member.role.name())),
-            cell(Some(if member.voter { "yes" } else { "no" })),
-            cell(member.zxid.map(|zxid| zxid.to_string()).as_deref()),
-            cell(member.lag.map(|lag| lag.to_string()).as_deref()),
-            cell(member.version.as_deref()),
-            cell(member.address.as_deref()),
+            member.role.name().to_owned(),
+            if member.voter { "yes" } else { "no" }.to_owned(),
+            cell(member.zxid.map(|zxid| zxid.to_string())),
+            cell(member.lag.map(|lag| lag.to_string())),
+            cell(member.version.clone()),
+            cell(member.address.clone()),
         ]
-    }));
-    let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
-    let line = |row: &[String; 7]| {
-        let cells = row.iter().enumerate().map(|(at, cell)| format!("{cell:0$}  ", width(at)));
-        cells.collect::<String>().trim_end().to_owned()
     };
-    rows.iter().map(line).collect::<Vec<_>>().join("\n")
+    let titles = ["ID", "ROLE", "VOTER", "ZXID", "LAG", "VERSION", "ADDRESS"];
+    crate::table::table(&titles, list.members.iter().map(row))
 }

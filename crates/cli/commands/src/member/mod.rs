@@ -5,7 +5,9 @@ mod change;
 mod ensemble;
 mod instructions;
 pub(crate) mod list;
+mod maintenance;
 mod new_server;
+mod progress;
 pub(crate) mod recover;
 
 use std::time::Duration;
@@ -17,6 +19,7 @@ use serde_json::json;
 use self::apply::Apply;
 use self::change::Change;
 use self::ensemble::Ensemble;
+use self::maintenance::{OkToStop, WaitHealthy};
 use self::new_server::NewServer;
 use self::recover::{RecoverArgs, RunRecover};
 
@@ -30,6 +33,14 @@ Examples:
   oxkeeper member apply server.1=zk1 server.2=zk2 server.5=zk5 --auth digest:super:secret
 
 An interrupted command can be run again.";
+
+const MAINTENANCE_EXAMPLES: &str = "\
+Examples:
+  oxkeeper member ok-to-stop 2 --wait && ssh zk2 systemctl restart zookeeper
+  oxkeeper member wait-healthy 2 --for 30s --timeout 5m
+
+A server is healthy if it is ready, and the leader has its recent acknowledgements. Unknown is not
+healthy.";
 
 /// The arguments of `oxkeeper member`.
 #[derive(Debug, clap::Args)]
@@ -48,6 +59,12 @@ pub struct Args {
 enum Action {
     #[command(flatten)]
     Online(OnlineAction),
+    /// Exit with 0 only if the healthy other voters are a quorum
+    #[command(after_help = MAINTENANCE_EXAMPLES)]
+    OkToStop(OkToStop),
+    /// Wait until a server, or every one, has been healthy for a while
+    #[command(after_help = MAINTENANCE_EXAMPLES)]
+    WaitHealthy(WaitHealthy),
     /// Continue after most hosts are lost, promote observers, or settle a digest dispute
     ///
     /// The history of the stopped server on this host continues in a new epoch. If the servers that
@@ -103,6 +120,12 @@ impl Args {
     pub(crate) fn run(self, recover: RunRecover, output: Output) -> Outcome {
         match self.action {
             Action::Online(action) => block_on(action.run(&self.target, self.timeout, output)),
+            Action::OkToStop(args) => {
+                block_on(args.run(&self.target.resolve()?, self.timeout, output))
+            }
+            Action::WaitHealthy(args) => {
+                block_on(args.run(&self.target.resolve()?, self.timeout, output))
+            }
             Action::Recover(args) => recover(&args, &self.target, output),
         }
     }

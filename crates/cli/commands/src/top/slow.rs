@@ -14,15 +14,25 @@ pub(super) fn lists(answers: &[Answer], rows: usize) -> [List; 2] {
     let server = |answer: &Answer| {
         let report = answer.report.as_ref().ok()?;
         let id = report.server;
-        let threshold_ms = report.slow.as_ref()?.threshold_ms;
-        Some(format!("server {id} at {} keeps requests from {threshold_ms} ms", answer.address))
+        let slow = report.slow.as_ref()?;
+        let threshold_ms = slow.threshold_ms;
+        let since = slow.started_ms_ago.map(|ms| format!(", since its start {} s ago", ms / 1000));
+        let since = since.unwrap_or_default();
+        Some(format!(
+            "server {id} at {} keeps requests from {threshold_ms} ms{since}",
+            answer.address
+        ))
     };
     let servers = answers.iter().filter_map(server).chain(remarks(answers));
     let mut requests = Vec::from_iter(slow_requests(answers, rows).iter().map(row));
     if requests.is_empty() {
+        let mut reports =
+            answers.iter().filter_map(|answer| answer.report.as_ref().ok()?.slow.as_ref());
+        let has_started = reports.any(|slow| slow.started_ms_ago.is_some());
+        let period = if has_started { ", or since a later start" } else { "" };
         requests.push(
             format!(
-                "None in the last {KEPT_MINUTES} minutes{}; --threshold keeps faster ones.",
+                "None in the last {KEPT_MINUTES} minutes{period}{}; --threshold keeps faster ones.",
                 scope(answers)
             )
             .into(),

@@ -435,6 +435,14 @@ pub(super) static KEYS: &[KeySpec] = &[
         "A member that makes no progress or is starved gives way; with false only heartbeats, initLimit and syncLimit apply"
     ),
     prop!(
+        "oxkeeper.preferredLeaders",
+        ("", "ids"),
+        List,
+        MEMBER,
+        "A leader that is not among these servers hands over to the first of them that has been \
+         healthy for a minute, or for twice maxSessionTimeout. Not a Java setting"
+    ),
+    prop!(
         "oxkeeper.keepClients",
         ("true", "-"),
         BoolTrue,

@@ -4,10 +4,13 @@
 mod client_and_logging;
 mod connections;
 mod ensemble;
+mod operation;
 mod security;
 mod static_file;
 mod storage;
 mod tls;
+
+pub use operation::{ALIKE, RELOADABLE, harm_of_difference, is_of_host};
 
 /// One setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

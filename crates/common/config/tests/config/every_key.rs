@@ -61,6 +61,7 @@ fn good_value(spec: &KeySpec) -> String {
         ("standaloneEnabled", _) => "True",
         ("group.N", _) => "7",
         ("oxkeeper.linearizableReads", _) => "/locks,/config",
+        ("oxkeeper.preferredLeaders", _) => "1, 2",
         ("maxSessionTimeout", _) => "400000",
         ("enforce.auth.enabled" | "sessionRequireClientSASLAuth", _) => "FALSE",
         (_, Style::StrictInt | Style::StrictLong | Style::DecimalOrDefault) => "4000",

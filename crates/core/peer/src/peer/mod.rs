@@ -286,6 +286,11 @@ impl Peer {
         }
     }
 
+    /// Changes [`Settings::memory_limit_bytes`] and [`Settings::memory_reserved_bytes`].
+    pub fn set_memory_limit(&mut self, limit_bytes: Option<usize>, reserved_bytes: usize) {
+        self.memory.set_limit(limit_bytes, reserved_bytes);
+    }
+
     /// Reports the memory that the driver holds, which counts towards the memory limit.
     pub fn set_driver_memory(&mut self, bytes: usize) {
         self.memory.set_driver_bytes(bytes);

@@ -138,6 +138,11 @@ impl MemoryBudget {
         }
     }
 
+    pub(crate) fn set_limit(&mut self, limit_bytes: Option<usize>, reserved_bytes: usize) {
+        self.limit_bytes = limit_bytes;
+        self.reserved_bytes = reserved_bytes;
+    }
+
     pub(crate) fn set_driver_bytes(&mut self, bytes: usize) {
         self.driver_bytes = bytes;
     }

@@ -33,4 +33,4 @@ mod view;
 
 pub use io::{Closed, Ended, Input, Item, LearnerId, Output};
 pub use machine::Leader;
-pub use view::LearnerView;
+pub use view::{ACK_MAX_MS, LearnerView};

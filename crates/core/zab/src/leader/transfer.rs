@@ -68,7 +68,7 @@ impl Leader {
         if self.phase != Phase::Broadcasting {
             return Err(TransferError::NoLeader);
         }
-        if self.is_transferring() || self.is_handing_over() || self.proposes_config() {
+        if self.is_changing() {
             return Err(TransferError::Busy);
         }
         let takes_part = |peer: &Peer| peer.supports_transfer() && self.is_alive(now_ms, peer);
@@ -95,6 +95,16 @@ impl Leader {
             deferred: Vec::new(),
         });
         Ok(())
+    }
+
+    /// The voters that could take over now without any client noticing. There is none while a voter
+    /// has given way, or while a learner would close its clients for a transfer.
+    pub fn quiet_successors(&self, now_ms: i64) -> Vec<ServerId> {
+        let is_quiet = self.phase == Phase::Broadcasting
+            && self.given_way.is_empty()
+            && self.peers.values().all(|peer| peer.identity.is_none() || peer.supports_transfer());
+        let is_fit = |voter: &ServerId| is_quiet && self.check_target(now_ms, *voter).is_ok();
+        self.acknowledging(now_ms).filter(is_fit).collect()
     }
 
     fn follower(&self, server: ServerId) -> Option<(&LearnerId, &Peer)> {

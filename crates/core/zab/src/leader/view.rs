@@ -7,6 +7,9 @@ use super::machine::{Leader, Phase};
 use super::peer::{Peer, Stage};
 use crate::ZabState;
 
+/// A server that takes longer to log a proposal is not healthy.
+pub const ACK_MAX_MS: i64 = 1000;
+
 /// A learner, as reported to operators.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LearnerView {
@@ -42,6 +45,33 @@ impl Leader {
                 is_synced: peer.stage == Stage::Serving && !peer.is_silent(),
             })
         })
+    }
+
+    /// The learners that serve, were heard lately, and owe no acknowledgement. A voter is among them
+    /// only if it counts in a quorum.
+    pub fn acknowledging(&self, now_ms: i64) -> impl Iterator<Item = ServerId> {
+        // A learner without heartbeats answers a PING twice in each tick.
+        let silence_max_ms =
+            self.limits.tick_ms.max(self.limits.heartbeat_timeout_ms).max(ACK_MAX_MS);
+        self.peers.values().filter_map(move |peer| {
+            let identity = peer.identity?;
+            let is_current = peer.stage == Stage::Serving
+                && self.is_alive(now_ms, peer)
+                && now_ms - peer.last_heard_ms <= silence_max_ms
+                && peer.unacked.overdue(now_ms, ACK_MAX_MS).is_none();
+            let has_its_role = identity.follower || !self.quorums.is_voter(identity.server);
+            (is_current && has_its_role).then_some(identity.server)
+        })
+    }
+
+    /// Whether a transfer or a reconfiguration is in progress.
+    pub fn is_changing(&self) -> bool {
+        self.is_transferring() || self.is_handing_over() || self.proposes_config()
+    }
+
+    /// How long the oldest proposal has waited for this server's disk, ms.
+    pub(crate) fn disk_lag_ms(&self, now_ms: i64) -> i64 {
+        self.own_unacked.lag_ms(now_ms)
     }
 
     /// For each other voter, the commits of this epoch that it has not acknowledged.

@@ -89,6 +89,15 @@ impl Member {
         self.health.pauses.is_starved()
     }
 
+    /// How long the oldest proposal of this role has waited for this server's disk, ms.
+    pub fn disk_lag_ms(&self, now_ms: i64) -> i64 {
+        match &self.role {
+            Role::Leading(leader) => leader.disk_lag_ms(now_ms),
+            Role::Learning { learner, .. } => learner.disk_lag_ms(now_ms),
+            Role::Draining | Role::Looking => 0,
+        }
+    }
+
     /// The last contact with a quorum, if this server has a role and has lost that contact.
     pub fn out_of_contact_since_ms(&self) -> Option<i64> {
         match &self.role {

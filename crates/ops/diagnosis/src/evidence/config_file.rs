@@ -266,7 +266,9 @@ impl ConfigFile {
     /// Whether this server takes part in elections.
     pub fn is_member(&self) -> bool {
         let voters = self.list.as_ref().map_or(0, |list| list.voters().count());
+        // A recovered server is a member even as the only voter.
         voters > 1
+            || self.loaded.as_ref().is_ok_and(Config::is_distributed)
             || self.value("standaloneEnabled").is_some_and(|is| is.eq_ignore_ascii_case("false"))
     }
 }

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use super::incidents::{by_own_clock, now_ms};
 use super::load::{self, Answer, LoadError};
 use crate::admin_port::{self, AdminClient, Method, Url};
-use crate::probe::server_id_of;
+use crate::survey::server_id_of;
 
 /// A server that takes longer is marked, and the others are shown.
 const TIMEOUT: Duration = Duration::from_secs(8);

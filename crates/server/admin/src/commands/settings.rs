@@ -17,7 +17,7 @@ pub(super) fn configuration(request: &CommandRequest<'_>) -> Fields {
         ("data_dir", server.snap_dir().display().to_string().into()),
         ("data_log_dir", server.log_dir().display().to_string().into()),
         ("tick_time", config.tick_time_ms.into()),
-        ("max_client_cnxns", i64::from(listeners.max_client_cnxns.unwrap_or(0)).into()),
+        ("max_client_cnxns", i64::from(server.reloadable().max_client_cnxns.unwrap_or(0)).into()),
         ("min_session_timeout", config.min_session_timeout_ms.into()),
         ("max_session_timeout", config.max_session_timeout_ms.into()),
         ("server_id", server_id.into()),

@@ -62,7 +62,7 @@ pub(crate) async fn guard(
 /// Checks the console's mode and the request's origin. In read-only mode, no handler of a method
 /// that changes anything is reached.
 fn admit(server: &ServerHandle, is_api: bool, request: &Request) -> Result<(), RouteError> {
-    let mode = server.config().admin.console.mode;
+    let mode = server.reloadable().console_mode;
     if mode == ConsoleMode::Off {
         let text = "the console is off; set oxkeeper.console to read-only or read-write";
         return Err(RouteError::new(StatusCode::NOT_FOUND, text).with("code", "off"));

@@ -6,14 +6,16 @@ use std::time::{Duration, Instant};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use serde_json::Value;
-use server::control::{Detail, ServerHandle, wall_ms};
+use net::names_oxkeeper;
+use serde_json::{Value, json};
+use server::control::{Counters, ServerHandle, wall_ms};
 use tokio::sync::Mutex;
 use tokio::task::spawn_blocking;
 
 use crate::context::Admin;
 use crate::http::route_error::{RouteError, json_response};
-use crate::members::list::describe;
+use crate::members::list::to_json;
+use crate::members::survey::{Survey, survey};
 
 const AGE_MAX: Duration = Duration::from_secs(1);
 
@@ -33,16 +35,38 @@ pub(super) async fn get(State(admin): State<Arc<Admin>>) -> Result<Response, Rou
     if let Some((_, answer)) = last.as_ref().filter(|(made, _)| made.elapsed() < AGE_MAX) {
         return Ok(json_response(answer));
     }
-    let ask = move || {
+    let ask = async move {
         let time_ms = wall_ms();
-        let mut answer = describe(&admin.server, Detail::Counters);
-        answer["name"] = name(&admin.server, &answer["members"]).into();
-        answer["time"] = time_ms.into();
-        json_response(&last.insert((Instant::now(), answer)).1)
-    };
-    spawn_blocking(ask)
+        let survey = survey(&admin.server, None).await?;
+        spawn_blocking(move || {
+            let mut answer = describe(&admin.server, &survey);
+            answer["name"] = name(&admin.server, &answer["members"]).into();
+            answer["time"] = time_ms.into();
+            json_response(&last.insert((Instant::now(), answer)).1)
+        })
         .await
-        .map_err(|error| RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, error))
+    };
+    // The answer is completed for the next caller, even if this one disconnects.
+    let answer = tokio::spawn(ask).await.and_then(|answer| answer);
+    answer.map_err(|error| RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, error))
+}
+
+/// The list, with the implementation and the counters of each member.
+fn describe(server: &ServerHandle, survey: &Survey) -> Value {
+    let mut answer = to_json(server, &survey.list);
+    for (index, member) in survey.list.members.iter().enumerate() {
+        let counters = if member.id == survey.list.server {
+            Some(Counters::read(server))
+        } else {
+            let state = survey.answers.get(&member.id).and_then(|answer| answer.as_ref().ok());
+            state.and_then(|state| Counters::parse(&state.text))
+        };
+        let name = |version| if names_oxkeeper(version) { "oxkeeper" } else { "java" };
+        let row = &mut answer["members"][index];
+        row["implementation"] = json!(member.version.as_deref().map(name));
+        row["counters"] = json!(counters);
+    }
+    answer
 }
 
 /// The first `ensembleAuthName`, or else the members' hosts. Behind a forwarded port, the browser's

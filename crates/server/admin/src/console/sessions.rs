@@ -25,7 +25,7 @@ pub(super) async fn own(
 ) -> Response {
     let server = &admin.server;
     let config = admin.server.config();
-    let mode = config.admin.console.mode;
+    let mode = server.reloadable().console_mode;
     let users = primary_ids(access.ids()).filter(|id| matches!(id.scheme(), "digest" | "x509"));
     let identities = users.map(|id| format!("{}:{}", id.scheme(), server.rules().user_name(id)));
     let needs_login = access.admit_to_nodes().is_err_and(|denial| denial.is_unauthenticated());

@@ -32,8 +32,7 @@ pub(crate) async fn link(
     access
         .require_administrator()
         .map_err(|refusal| refusal.into_error(has_credentials(&headers)))?;
-    let console = &access.config().admin.console;
-    if access.admin_port() == 0 || console.is_displaced || console.mode == ConsoleMode::Off {
+    if access.admin_port() == 0 || access.server().reloadable().console_mode == ConsoleMode::Off {
         let text =
             "this server has no console; see admin.enableServer, oxkeeper.console and its log";
         return Err(RouteError::new(StatusCode::NOT_FOUND, text).with("code", "off"));

@@ -19,7 +19,7 @@ pub(crate) async fn get() -> Result<String, (StatusCode, &'static str)> {
     Ok(format!("{}\n", control.get()))
 }
 
-/// Sets the log level until the next restart.
+/// Sets the log level until the next reload or restart.
 pub(crate) async fn put(
     Extension(access): Extension<Access>,
     body: Body,
@@ -34,6 +34,7 @@ pub(crate) async fn put(
     };
     let before = control.get();
     control.set(level);
+    access.server().note_override("console.threshold", level.to_owned());
     warn!("Log level changed from {before} to {level} by {}", access.address());
     Ok((Extension(Action::Done(level.to_owned())), format!("{level}\n")))
 }

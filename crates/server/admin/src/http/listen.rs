@@ -19,6 +19,7 @@ use crate::api;
 use crate::authorization::routes::Routes;
 use crate::context::Admin;
 use crate::jmx::Exporter;
+use crate::members::outage;
 use crate::router::{jmx_router, metrics_router, router};
 
 /// How many connections of client ports and members may wait for this thread.
@@ -133,6 +134,7 @@ fn run(
             tokio::spawn(accept(listener, endpoint));
         }
         tokio::spawn(adopting);
+        tokio::spawn(outage::watch(server.clone()));
         // The sender is only ever dropped.
         let _ = stopped.await;
         Ok(())

@@ -145,7 +145,7 @@ fn local_replica(server: &ServerHandle, view: Option<&MemberView>, is_listed: bo
         ("SyncLimit", ensemble.sync_limit_ticks.into()),
         ("Tick", (led_ms / i64::from(config.tick_time_ms.max(1))).into()),
     ];
-    attributes.extend(server_bean::limits(config));
+    attributes.extend(server_bean::limits(server));
     attributes
 }
 

@@ -21,10 +21,11 @@ pub(super) fn without_effect(config: &Config) -> [(&'static str, i64); 5] {
 }
 
 /// What the server's bean and that of its replica both have.
-pub(super) fn limits(config: &Config) -> Attributes {
+pub(super) fn limits(server: &ServerHandle) -> Attributes {
+    let (config, reloadable) = (server.config(), server.reloadable());
     vec![
-        ("MaxClientCnxnsPerHost", config.listeners.max_client_cnxns.unwrap_or(0).into()),
-        ("MaxCnxns", config.listeners.max_cnxns.unwrap_or(0).into()),
+        ("MaxClientCnxnsPerHost", reloadable.max_client_cnxns.unwrap_or(0).into()),
+        ("MaxCnxns", reloadable.max_cnxns.unwrap_or(0).into()),
         ("MaxSessionTimeout", config.max_session_timeout_ms.into()),
         ("MinSessionTimeout", config.min_session_timeout_ms.into()),
         ("TickTime", config.tick_time_ms.into()),
@@ -33,7 +34,7 @@ pub(super) fn limits(config: &Config) -> Attributes {
 
 pub(super) fn attributes(server: &ServerHandle, view: Option<&MemberView>) -> Attributes {
     let config = server.config();
-    let mut all = [statistics(server), settings(config), limits(config)].concat();
+    let mut all = [statistics(server), settings(server), limits(server)].concat();
     // The commit processor, then what a leader has, then what a follower has.
     let unused = match view.map(|view| view.state) {
         Some(ServerState::Following) => 5,
@@ -79,7 +80,8 @@ fn statistics(server: &ServerHandle) -> Attributes {
     ]
 }
 
-fn settings(config: &Config) -> Attributes {
+fn settings(server: &ServerHandle) -> Attributes {
+    let (config, reloadable) = (server.config(), server.reloadable());
     let connections = &config.connection_throttle;
     let requests = &config.request_throttle;
     let storage = &config.storage;
@@ -94,10 +96,10 @@ fn settings(config: &Config) -> Attributes {
         ("ConnectionTokenFillTime", connections.fill_time_ms.into()),
         ("FlushDelay", storage.flush_delay_ms.into()),
         ("JuteMaxBufferSize", limits.jute_max_buffer_bytes.into()),
-        ("LargeRequestMaxBytes", limits.large_request_max_bytes.into()),
+        ("LargeRequestMaxBytes", reloadable.large_request_max_bytes.into()),
         (
             "LargeRequestThreshold",
-            limits.large_request_threshold_bytes.map_or(-1, i64::from).into(),
+            reloadable.large_request_threshold_bytes.map_or(-1, i64::from).into(),
         ),
         ("MaxBatchSize", storage.max_batch_size.unwrap_or(0).into()),
         ("MaxWriteQueuePollTime", storage.max_write_queue_poll_time_ms.into()),

@@ -3,3 +3,5 @@
 pub(super) mod changes;
 pub(super) mod forward;
 pub(super) mod list;
+pub(crate) mod outage;
+pub(crate) mod survey;

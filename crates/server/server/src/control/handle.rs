@@ -20,6 +20,7 @@ use tree::{DataTree, WatchListing, WatchSummary, Watches};
 
 use super::member_tls::MemberTls;
 use super::monitoring::figures::Figures;
+use super::reload::Running;
 use super::version::Version;
 use crate::clients::{
     Clients, ConnInfo, FourLetterRequest, HandoverSink, HttpCaller, IoMessage, load_report,
@@ -59,7 +60,8 @@ pub(crate) struct ServerInfo {
 pub struct ServerHandle {
     pub(super) shared: Arc<Shared>,
     core: CoreHandle,
-    clients: Arc<Clients>,
+    pub(super) clients: Arc<Clients>,
+    pub(super) running: Running,
     info: ServerInfo,
     trace_mask: AtomicI64,
     admin_port: OnceLock<u16>,
@@ -76,6 +78,7 @@ impl ServerHandle {
         info: ServerInfo,
     ) -> Self {
         ServerHandle {
+            running: Running::new(&shared.config),
             shared,
             core,
             clients,
@@ -125,9 +128,9 @@ impl ServerHandle {
         &self.shared.events
     }
 
-    /// Sets the threshold of slow requests until the next restart.
+    /// Sets the threshold of slow requests until the next reload or restart.
     pub fn set_slow_threshold(&self, threshold_ms: u32) {
-        self.shared.slow_requests.set_threshold(threshold_ms);
+        self.shared.set_slow_threshold(threshold_ms);
     }
 
     pub(crate) fn figures(&self) -> &Figures {
@@ -293,6 +296,14 @@ impl ServerHandle {
         &self,
         query: impl FnOnce(&Peer) -> T + Send + 'static,
     ) -> Option<T> {
+        self.query_core_within(QUERY_TIMEOUT, query)
+    }
+
+    pub(super) fn query_core_within<T: Send + 'static>(
+        &self,
+        timeout: Duration,
+        query: impl FnOnce(&Peer) -> T + Send + 'static,
+    ) -> Option<T> {
         // The core does not run before the data is loaded.
         if self.status().state() == State::Starting {
             return None;
@@ -300,7 +311,7 @@ impl ServerHandle {
         let (reply, result) = mpsc::channel();
         // The caller may have timed out.
         self.core.inspect(move |peer| drop(reply.send(query(peer))));
-        result.recv_timeout(QUERY_TIMEOUT).ok()
+        result.recv_timeout(timeout).ok()
     }
 
     /// Asks the core until it has an answer.

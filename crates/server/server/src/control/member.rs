@@ -13,6 +13,7 @@ use zab::leader::LearnerView;
 use zab::{Epoch, ServerState, ZabState, member};
 
 use crate::control::{ForwardError, HttpCaller, MemberStream, ServerHandle};
+use crate::observe::events::{EventType, Level};
 
 /// How long a stop waits for the leader transfer: a little more than the leader's own limits.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -99,6 +100,11 @@ impl ServerHandle {
                 leading,
             })
         })?
+    }
+
+    /// Adds to the timeline that the ensemble has no quorum.
+    pub fn record_outage(&self, message: &str) {
+        self.events().record(EventType::Election, Level::Error, message);
     }
 
     /// Asks the leader to hand over to `target` or to a voter of its choice, and does not wait.

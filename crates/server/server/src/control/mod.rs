@@ -9,11 +9,14 @@ mod handle;
 mod member;
 mod member_tls;
 pub(crate) mod monitoring;
+mod preferred_leader;
+mod reload;
 mod version;
 
 pub use self::handle::ServerHandle;
 pub(crate) use self::handle::ServerInfo;
 pub(crate) use self::monitoring::sampler::sample_figures;
+pub(crate) use self::preferred_leader::prefer_leaders;
 pub use self::version::Version;
 
 // The state of this server.
@@ -21,6 +24,7 @@ pub use self::member::{LeadingView, MemberView};
 pub use self::monitoring::environment::ABSENT;
 pub use self::monitoring::ports::PROCESS_ID;
 pub use crate::clients::{ConnInfo, ConnStats, NO_OPERATION};
+pub use crate::live::Reloadable;
 pub use crate::observe::snapshot_status::{SnapshotError, SnapshotFile};
 pub use crate::pipeline::RestoreError;
 pub use crate::status::{Mode, State, Status};
@@ -28,7 +32,6 @@ pub use zab::ZabState;
 
 // The other members.
 pub use self::monitoring::member_ports::MemberPort;
-pub use self::monitoring::members::{Detail, MemberReport, Survey};
 pub use quorum_net::{ForwardError, MemberStream};
 
 // Metrics.

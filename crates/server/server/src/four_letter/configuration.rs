@@ -25,7 +25,7 @@ pub(super) fn text(server: &ServerHandle) -> String {
         server.log_dir().display(),
         directory_size(&OsVfs, server.log_dir()),
         config.tick_time_ms,
-        listeners.max_client_cnxns.unwrap_or(0),
+        server.reloadable().max_client_cnxns.unwrap_or(0),
         config.min_session_timeout_ms,
         config.max_session_timeout_ms,
     );

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
+use admin_types::members::Standing;
 use storage::directory_size;
 use storage::vfs::OsVfs;
 
 use super::{configuration, connections, monitor, sessions, watches};
 use crate::clients::{ConnInfo, FourLetterRequest, Word};
 use crate::control::ServerHandle;
-use crate::control::monitoring::counters::{self, Counters};
+use crate::control::monitoring::counters::Counters;
 use crate::observe::java_format;
 use crate::status::Mode;
 
@@ -48,6 +49,9 @@ impl FourLetterThread {
             Word::Srvr if request.argument == Some(i64::from_be_bytes(*net::Ports::ARGUMENT)) => {
                 self.server.ports_line(request.is_same_machine)
             }
+            Word::Srvr if request.argument == Some(i64::from_be_bytes(*Standing::ARGUMENT)) => {
+                self.detailed_state(request.is_secure)
+            }
             Word::Ruok => "imok".to_owned(),
             Word::Gtmk => self.server.trace_mask().to_string(),
             Word::Stmk => self.set_trace_mask(request.argument),
@@ -55,11 +59,18 @@ impl FourLetterThread {
             Word::Isro if !self.server.status().is_serving() => "null".to_owned(),
             Word::Hash if !self.server.status().is_serving() => NOT_SERVING.to_owned(),
             _ if !self.server.status().is_serving() => format!("{NOT_SERVING}\n"),
-            Word::Srvr if request.argument == Some(i64::from_be_bytes(*counters::ARGUMENT)) => {
-                self.answer_serving(word, request.is_secure) + &Counters::read(&self.server).line()
-            }
             _ => self.answer_serving(word, request.is_secure),
         }
+    }
+
+    /// A server that does not serve still tells its standing.
+    fn detailed_state(&self, is_secure: bool) -> String {
+        let plain = if self.server.status().is_serving() {
+            self.answer_serving(Word::Srvr, is_secure) + &Counters::read(&self.server).line()
+        } else {
+            format!("{NOT_SERVING}\n")
+        };
+        plain + &self.server.standing().line()
     }
 
     fn answer_serving(&self, word: Word, is_secure: bool) -> String {

@@ -15,8 +15,6 @@ const RESERVED_DESCRIPTORS_MAX: u32 = 2048;
 /// Enforces the total and per-address connection limits.
 #[derive(Debug)]
 pub(crate) struct ConnectionLimits {
-    per_address_max: Option<u32>,
-    all_max: Option<u32>,
     /// The process's file descriptor limit.
     descriptors_max: u32,
     counts: Mutex<Counts>,
@@ -24,6 +22,8 @@ pub(crate) struct ConnectionLimits {
 
 #[derive(Debug, Default)]
 struct Counts {
+    per_address_max: Option<u32>,
+    all_max: Option<u32>,
     all: u32,
     by_address: HashMap<IpAddr, u32, RandomState>,
 }
@@ -63,20 +63,28 @@ impl ConnectionLimits {
         descriptors_max: i64,
     ) -> Self {
         let descriptors_max = u32::try_from(descriptors_max).unwrap_or(u32::MAX);
-        ConnectionLimits { per_address_max, all_max, descriptors_max, counts: Mutex::default() }
+        let counts = Mutex::new(Counts { per_address_max, all_max, ..Counts::default() });
+        ConnectionLimits { descriptors_max, counts }
+    }
+
+    /// A lower limit closes no connection.
+    pub(crate) fn set_limits(&self, per_address_max: Option<u32>, all_max: Option<u32>) {
+        let mut counts = self.lock();
+        (counts.per_address_max, counts.all_max) = (per_address_max, all_max);
     }
 
     /// Counts one more connection of `address`, or refuses it.
     pub(crate) fn enter(&self, address: IpAddr) -> Result<(), Refused> {
         let mut counts = self.lock();
-        if let Some(max) = self.all_max.filter(|max| counts.all >= *max) {
+        if let Some(max) = counts.all_max.filter(|max| counts.all >= *max) {
             return Err(Refused::All(max));
         }
         if counts.all >= self.descriptors_for_clients() {
             return Err(Refused::Descriptors(self.descriptors_max));
         }
+        let per_address_max = counts.per_address_max;
         let of_address = counts.by_address.entry(address).or_default();
-        if let Some(max) = self.per_address_max.filter(|max| *of_address >= *max) {
+        if let Some(max) = per_address_max.filter(|max| *of_address >= *max) {
             return Err(Refused::Address(address, max));
         }
         *of_address += 1;

@@ -70,7 +70,7 @@ impl<'a> RequestLimits<'a> {
     /// Whether a connection with `outstanding` requests may send more. The global limit is Java's
     /// (`ZooKeeperServer.shouldThrottle`).
     pub(crate) fn allows_more(&self, in_flight: &InFlight, outstanding: u32) -> bool {
-        let global_max = i64::from(self.shared.config.limits.global_outstanding);
+        let global_max = i64::from(self.shared.live.global_outstanding());
         in_flight.tracked_bytes <= TRACKED_MAX_BYTES
             && in_flight.reads < READS_MAX
             && (outstanding < ABOVE_LIMIT_MAX
@@ -79,9 +79,9 @@ impl<'a> RequestLimits<'a> {
 
     /// Whether `largeRequestMaxBytes` allows a request of this size.
     pub(crate) fn has_room_for(&self, bytes: usize) -> bool {
-        let max = i64::from(self.shared.config.limits.large_request_max_bytes);
+        let max = || i64::from(self.shared.live.get().large_request_max_bytes);
         !self.is_large(bytes)
-            || self.shared.stats.large_request_bytes.load(Relaxed) + bytes as i64 <= max
+            || self.shared.stats.large_request_bytes.load(Relaxed) + bytes as i64 <= max()
     }
 
     /// Whether the request is a large write that has been queued behind those of others.
@@ -164,8 +164,7 @@ impl<'a> RequestLimits<'a> {
     }
 
     fn is_large(&self, bytes: usize) -> bool {
-        let threshold = self.shared.config.limits.large_request_threshold_bytes;
-        threshold.is_some_and(|threshold| bytes > threshold as usize)
+        self.shared.live.is_large_request(bytes)
     }
 
     fn multi_read_parts(&self, body: &[u8]) -> usize {

@@ -30,7 +30,8 @@ pub(crate) struct ConnectionMemory {
 /// Estimates in bytes, each published by the threads that change it.
 #[derive(Debug, Default)]
 pub(crate) struct MemoryUsage {
-    limit: Option<usize>,
+    /// 0 for none.
+    limit: AtomicUsize,
     tree: AtomicUsize,
     watches: AtomicUsize,
     connections: AtomicUsize,
@@ -47,20 +48,24 @@ pub(crate) struct MemoryUsage {
 
 impl MemoryUsage {
     pub(crate) fn new(limit: Option<usize>) -> Self {
-        MemoryUsage { limit, ..MemoryUsage::default() }
+        MemoryUsage { limit: AtomicUsize::new(limit.unwrap_or(0)), ..MemoryUsage::default() }
     }
 
     pub(crate) fn limit(&self) -> Option<usize> {
-        self.limit
+        Some(self.limit.load(Relaxed)).filter(|limit| *limit > 0)
+    }
+
+    pub(crate) fn set_limit(&self, limit: Option<usize>) {
+        self.limit.store(limit.unwrap_or(0), Relaxed);
     }
 
     pub(crate) fn reserved(&self) -> usize {
-        crate::settings::reserved_memory_bytes(self.limit)
+        crate::settings::reserved_memory_bytes(self.limit())
     }
 
     /// See [`peer::first_change_bytes`].
     pub(crate) fn first_changes(&self, tree: &DataTree) -> usize {
-        self.limit.map_or(0, |limit| peer::first_change_bytes(tree, limit))
+        self.limit().map_or(0, |limit| peer::first_change_bytes(tree, limit))
     }
 
     pub(crate) fn connections(&self) -> ConnectionMemory {
@@ -103,7 +108,7 @@ impl MemoryUsage {
     /// Large sets of watches leave a quarter of the free memory to writes.
     fn watch_memory(&self) -> WatchMemory {
         let left = self.share(self.buffers());
-        let margin = self.limit.unwrap_or(0) / CLIENT_MIN_DIVISOR / 2;
+        let margin = self.limit().unwrap_or(0) / CLIENT_MIN_DIVISOR / 2;
         WatchMemory { share: left - left / 4, headroom: left / 4, max: left + margin }
     }
 
@@ -140,7 +145,7 @@ impl MemoryUsage {
 
     /// What the tree and `others` leave.
     fn share(&self, others: usize) -> usize {
-        let Some(limit) = self.limit else { return usize::MAX };
+        let Some(limit) = self.limit() else { return usize::MAX };
         let used = self.reserved() + self.tree.load(Relaxed) + others;
         limit.saturating_sub(used).max(limit / CLIENT_MIN_DIVISOR)
     }

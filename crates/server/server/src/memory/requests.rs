@@ -101,7 +101,7 @@ impl MemoryUsage {
 
     /// The most for one holder, and for all of its kind.
     fn request_shares(&self, holder: &Holder) -> (usize, usize) {
-        let Some(limit) = self.limit else { return (usize::MAX, usize::MAX) };
+        let Some(limit) = self.limit() else { return (usize::MAX, usize::MAX) };
         let left = self.left();
         let callers_max = left.min(limit / CALLERS_MAX_DIVISOR).max(CALLERS_MIN_BYTES);
         match holder {

@@ -2,6 +2,8 @@
 
 use std::sync::OnceLock;
 
+use config::Config;
+
 /// The names of the levels, most verbose first.
 pub const LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "OFF"];
 
@@ -11,6 +13,8 @@ pub trait LogLevel: Send + Sync {
     fn get(&self) -> &'static str;
     /// Sets it to one of [`LEVELS`].
     fn set(&self, level: &'static str);
+    /// Takes `console.threshold` from `new`. A log file gets its level of the `start` back.
+    fn reload(&self, start: &Config, new: &Config);
 }
 
 static CONTROL: OnceLock<Box<dyn LogLevel>> = OnceLock::new();

@@ -58,23 +58,25 @@ struct State {
 }
 
 impl SlowRequests {
-    /// With a negative threshold nothing is logged.
     pub(crate) fn new(threshold_ms: Option<i64>) -> Self {
+        let requests = SlowRequests {
+            kept_from_ms: AtomicI64::default(),
+            logged_from_ms: AtomicI64::default(),
+            state: Mutex::default(),
+        };
+        requests.configure(threshold_ms);
+        requests
+    }
+
+    /// Takes `request.warningthresholdms`. With a negative threshold nothing is logged.
+    pub(crate) fn configure(&self, threshold_ms: Option<i64>) {
         let (kept, logged) = match threshold_ms {
             None => (KEPT_FROM_MS, LOGGED_FROM_MS),
             Some(..0) => (KEPT_FROM_MS, i64::MAX),
             Some(threshold_ms) => (threshold_ms, threshold_ms),
         };
-        SlowRequests {
-            kept_from_ms: kept.into(),
-            logged_from_ms: logged.into(),
-            state: Mutex::default(),
-        }
-    }
-
-    pub(crate) fn set_threshold(&self, threshold_ms: u32) {
-        self.kept_from_ms.store(threshold_ms.into(), Relaxed);
-        self.logged_from_ms.store(threshold_ms.into(), Relaxed);
+        self.kept_from_ms.store(kept, Relaxed);
+        self.logged_from_ms.store(logged, Relaxed);
     }
 
     #[inline]
@@ -113,7 +115,12 @@ impl SlowRequests {
         all.sort_by_key(|request| -request.times.total_us());
         let requests =
             all.iter().take(rows).map(|request| request.to_report(server, start_ms)).collect();
-        SlowReport { threshold_ms: self.kept_from_ms.load(Relaxed), requests }
+        let uptime_ms = clock.monotonic_ms();
+        SlowReport {
+            threshold_ms: self.kept_from_ms.load(Relaxed),
+            started_ms_ago: (uptime_ms < KEPT_MINUTES * MINUTE_US / 1000).then_some(uptime_ms),
+            requests,
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

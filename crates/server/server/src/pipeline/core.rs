@@ -181,6 +181,7 @@ impl Core {
         shared.metrics.round_started(&shared.clock);
         let now = shared.clock.now();
         let tree = shared.tree();
+        self.peer.set_memory_limit(shared.memory.limit(), shared.memory.reserved());
         self.peer.set_driver_memory(shared.memory.outside_peer());
         self.peer.prefetch(self.messages.iter().flat_map(CoreMessage::inputs), &tree);
         for message in self.messages.drain(..) {

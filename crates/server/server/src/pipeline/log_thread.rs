@@ -209,7 +209,7 @@ impl LogThread {
         self.shared.metrics.latencies.add_sync(stats.sync_time);
         self.shared.metrics.basic(Basic::SyncProcessorBatchSize).add(stats.records as i64);
         self.shared.stats.last_sync_ms.store(sync_ms, Relaxed);
-        if sync_ms as u64 > self.shared.config.storage.fsync_warning_threshold_ms {
+        if sync_ms as u64 > self.shared.live.get().fsync_warning_threshold_ms {
             self.shared.stats.slow_syncs.fetch_add(1, Relaxed);
             let message = format_args!("A sync of the transaction log took {sync_ms} ms");
             self.shared.events.count(EventType::SlowSync, "log", message);

@@ -42,10 +42,6 @@ pub(super) fn spawn_purge(
     core: &CoreHandle,
     files: Files,
 ) -> Result<(), StartError> {
-    let purge = &shared.config.purge;
-    if purge.interval.is_none() && purge.disk_limit.is_none() {
-        return Ok(());
-    }
     let thread = PurgeThread::new(shared.clone(), core.clone(), files);
     spawn("PurgeTask", move || thread.run()).map(drop)
 }

@@ -26,7 +26,7 @@ use crate::clients::auth::sasl_config::ClientSasl;
 use crate::clients::tls::config::ClientTls;
 use crate::clients::{ClientPorts, Clients, IoMessage, IoThread};
 use crate::clock::Clock;
-use crate::control::{ServerHandle, ServerInfo, Version, sample_figures};
+use crate::control::{ServerHandle, ServerInfo, Version, prefer_leaders, sample_figures};
 use crate::ensemble::Topology;
 use crate::failure::{Failure, FailureSink, guarded};
 use crate::four_letter::FourLetterThread;
@@ -158,6 +158,10 @@ impl Server {
         background::spawn_watch_replay(&shared, &clients, &failures)?;
         let sampled = handle.clone();
         spawn("figures", move || sample_figures(&sampled))?;
+        if shared.config.is_distributed() {
+            let leader = handle.clone();
+            spawn("preference", move || prefer_leaders(&leader))?;
+        }
         audit::started(&shared.config);
         Ok(Server {
             shared,

@@ -221,7 +221,7 @@ impl RequestHandler<'_> {
         let Ok(threshold_ms) = slow::parse_threshold_ms(data.unwrap_or_default()) else {
             return self.refuse_request(conn, request, tree, ErrorCode::BadArguments);
         };
-        self.shared.slow_requests.set_threshold(threshold_ms);
+        self.shared.set_slow_threshold(threshold_ms);
         let attempt = AdminRequest::SetSlowThreshold.attempt(conn);
         self.shared.access_log.changed(attempt, Some(&format!("{threshold_ms} ms")));
         self.reply_with_data(conn, request, tree, &[])

@@ -21,7 +21,7 @@ impl RequestHandler<'_> {
     pub(in crate::clients) fn is_word(&mut self, conn: &mut Conn, rest: &[u8]) -> bool {
         let Some((head, behind)) = rest.split_first_chunk::<4>() else { return false };
         let Some(word) = Word::from_bytes(*head) else { return false };
-        let is_allowed = self.shared.config.four_letter_words.allows(word.name());
+        let is_allowed = self.shared.live.get().four_letter_words.allows(word.name());
         if word == Word::TelnetClose && is_allowed {
             // It has no answer, and fails next as an invalid frame length.
             return false;

@@ -1,9 +1,10 @@
 //! Per-connection statistics, as `cons` and `stat` show them.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use peer::ConnId;
-use proto::{OpCode, SessionId, Zxid};
+use proto::{Id, OpCode, SessionId, Zxid};
 
 use crate::clock::wall_ms;
 
@@ -46,6 +47,9 @@ pub struct ConnInfo {
     pub address: SocketAddr,
     /// Accepted on `secureClientPort`.
     pub is_secure: bool,
+    /// Whether it has begun no TLS; `None` if it stands for a caller of the admin port.
+    pub is_plain: Option<bool>,
+    pub ids: Arc<[Id]>,
     /// Java's NIO interest set: 1 for read, 4 for write; 0 for a four-letter word.
     pub interest: u8,
     pub queued: u32,
@@ -167,6 +171,8 @@ mod tests {
             id: ConnId(1),
             address: "127.0.0.1:40123".parse().unwrap(),
             is_secure: false,
+            is_plain: Some(true),
+            ids: Arc::default(),
             interest: 1,
             queued: 0,
             session: Some(SessionId(0x1_0000_1a2b_3c00)),

@@ -163,6 +163,9 @@ impl Conn {
             id: self.id,
             address: self.address,
             is_secure: self.is_on_secure_port,
+            is_plain: (!self.identities.is_http_caller())
+                .then(|| !self.tls.as_deref().is_some_and(TlsSession::has_begun)),
+            ids: self.identities.ids().clone(),
             interest,
             queued: self.fence.with_core(),
             session: self.lifecycle.session(),

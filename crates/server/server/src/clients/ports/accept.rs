@@ -129,6 +129,7 @@ impl IoThread<'_> {
         let io = acceptor.next_io % self.clients.inboxes.len();
         acceptor.next_io = io + 1;
         let kind = acceptor.kind;
+        let kind = self.present_kind(kind);
         if !self.may_start_handshake(kind, address) {
             net::reset_on_close(&socket);
             self.clients.connections.leave(address.ip().to_canonical());
@@ -138,6 +139,16 @@ impl IoThread<'_> {
             self.adopt(socket, address, kind);
         } else {
             self.clients.inboxes[io].send(IoMessage::Adopt(socket, address, kind));
+        }
+    }
+
+    /// What a listener accepts now. A reload of `oxkeeper.tls.mode` may have changed that.
+    fn present_kind(&self, at_start: ListenerKind) -> ListenerKind {
+        let was_secure = self.shared.config.listeners.is_client_port_secure;
+        match (was_secure, self.shared.live.get().is_client_port_secure) {
+            (false, true) => ListenerKind::Secure,
+            (true, false) => ListenerKind::Either,
+            _ => at_start,
         }
     }
 

@@ -55,6 +55,10 @@ impl TlsSession {
         })))
     }
 
+    pub(in crate::clients) fn has_begun(&self) -> bool {
+        matches!(self.session, Session::Tls(_))
+    }
+
     pub(in crate::clients) fn session(&mut self) -> Option<&mut ServerConnection> {
         match &mut self.session {
             Session::Unknown(_) => None,

@@ -1,7 +1,6 @@
 //! The counters behind the console's charts, and how one member asks another for them.
 //!
-//! They are one more line in the answer to `srvr`, if [`ARGUMENT`] follows that word. So they need
-//! no port or permission that `srvr` does not need.
+//! They are one more line in the answer to `srvr`, beside the server's standing.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -11,8 +10,6 @@ use serde::{Deserialize, Serialize};
 use crate::control::ServerHandle;
 use crate::observe::metrics::Basic;
 
-/// What follows `srvr` to ask for the counters, where `stmk` has its mask.
-pub(crate) const ARGUMENT: &[u8; 8] = b"counters";
 const LABEL: &str = "Counters: ";
 
 /// The main counters of a server. A field is `None` if the server does not tell it.
@@ -34,9 +31,8 @@ pub struct Counters {
 }
 
 impl Counters {
-    /// Reads this server's counters. It does not wait for the core, because probes share the thread
-    /// that answers `srvr`.
-    pub(crate) fn read(server: &ServerHandle) -> Self {
+    /// Reads this server's counters. It does not wait for the core.
+    pub fn read(server: &ServerHandle) -> Self {
         let stats = server.stats();
         let (latency_count, latency_sum_ms) = stats.latency.count_and_sum();
         let (sync_count, sync_sum_ms) = server.metrics().basic(Basic::Fsynctime).count_and_sum();
@@ -71,7 +67,7 @@ impl Counters {
     }
 
     /// Reads the counters in any server's answer to `srvr`; `None` if it is not serving.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let srvr = Srvr(text);
         if let Some(all) = srvr.field(LABEL).and_then(|json| serde_json::from_str(json).ok()) {
             return Some(all);

@@ -3,14 +3,16 @@
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use super::members::ASK_TIMEOUT;
 use crate::control::monitoring::counters::Counters;
 use crate::control::{MemberPort, ServerHandle};
 use crate::observe::metrics::Total;
+
+const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Clone, Copy)]
 pub struct Resolution {

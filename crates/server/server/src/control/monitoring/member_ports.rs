@@ -18,14 +18,16 @@ pub struct MemberPort {
     pub host: String,
     /// The client port; `None` if it is not known.
     pub port: Option<u16>,
+    /// Whether `port` is only that of this server, because the member has not told its own.
+    pub is_guess: bool,
     /// How to connect if the port is secure, with this server's own certificate.
     pub tls: Option<Arc<ClientConfig>>,
 }
 
 /// A client port under the protocol that it is asked with. At most one of the two is set.
-pub(super) struct PortByProtocol {
-    pub(super) plain: Option<u16>,
-    pub(super) secure: Option<u16>,
+struct PortByProtocol {
+    plain: Option<u16>,
+    secure: Option<u16>,
 }
 
 impl ServerHandle {
@@ -38,11 +40,19 @@ impl ServerHandle {
                 config.listeners.plain.as_ref().and_then(|listener| listener.host.as_deref());
             let host =
                 bound.filter(|host| !net::is_wildcard(host)).unwrap_or("localhost").to_owned();
-            return vec![MemberPort { id: 0, is_own: true, host, port: own_port, tls: None }];
+            return vec![MemberPort {
+                id: 0,
+                is_own: true,
+                host,
+                port: own_port,
+                is_guess: false,
+                tls: None,
+            }];
         }
         let describe = |member: &Member| {
             let (host, port) = client_address(self, member);
             let is_own = Some(member.id) == config.ensemble.my_id;
+            let is_guess = !is_own && port.is_none();
             let port = if is_own { own_port } else { port.or_else(|| usual_port(self, host)) };
             let PortByProtocol { plain: port, secure: listed_secure_port } =
                 by_protocol(self, port);
@@ -56,6 +66,7 @@ impl ServerHandle {
                 is_own,
                 host: host.to_owned(),
                 port: port.or(secure_port),
+                is_guess,
                 tls,
             }
         };
@@ -64,10 +75,7 @@ impl ServerHandle {
 }
 
 /// The host of a member's client port, and that port if it is listed or was announced.
-pub(super) fn client_address<'a>(
-    server: &ServerHandle,
-    member: &'a Member,
-) -> (&'a str, Option<u16>) {
+fn client_address<'a>(server: &ServerHandle, member: &'a Member) -> (&'a str, Option<u16>) {
     let id = member.id;
     let peer_host = member.addresses.first().map_or("", |address| &address.host);
     let listed_host = member.client.as_ref().and_then(|client| client.host.as_deref());
@@ -78,7 +86,7 @@ pub(super) fn client_address<'a>(
 
 /// A member's `clientPort` as a plain port or as a TLS port. With `oxkeeper.tls.dir`, it accepts TLS
 /// from the moment that servers connect with TLS, and may accept nothing else.
-pub(super) fn by_protocol(server: &ServerHandle, port: Option<u16>) -> PortByProtocol {
+fn by_protocol(server: &ServerHandle, port: Option<u16>) -> PortByProtocol {
     let config = server.config();
     let prefers_tls = config.listeners.is_unified_with_tls_dir && config.ensemble.tls.enabled;
     if config.listeners.is_client_port_secure || prefers_tls {
@@ -89,11 +97,11 @@ pub(super) fn by_protocol(server: &ServerHandle, port: Option<u16>) -> PortByPro
 }
 
 /// Guesses a member's client port. Servers on different hosts mostly use the same `clientPort`.
-pub(super) fn usual_port(server: &ServerHandle, host: &str) -> Option<u16> {
+fn usual_port(server: &ServerHandle, host: &str) -> Option<u16> {
     u16::try_from(server.client_port()).ok().filter(|_| !is_shared(server, host))
 }
 
-pub(super) fn usual_secure_port(server: &ServerHandle, host: &str) -> Option<u16> {
+fn usual_secure_port(server: &ServerHandle, host: &str) -> Option<u16> {
     u16::try_from(server.secure_client_port()).ok().filter(|_| !is_shared(server, host))
 }
 

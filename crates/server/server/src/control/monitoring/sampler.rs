@@ -1,11 +1,10 @@
-//! The thread that samples the figures, and that notices outages and pauses of the process.
+//! The thread that samples the figures, and that notices pauses of the process.
 
 use std::thread;
 use std::time::Duration;
 
 use super::counters::Counters;
 use super::figures::{RESOLUTIONS, Sample};
-use super::outage::Outage;
 use crate::control::ServerHandle;
 use crate::observe::events::{EventType, Level};
 
@@ -16,9 +15,7 @@ const PAUSE_MIN_MS: i64 = 1000;
 pub(crate) fn sample_figures(server: &ServerHandle) {
     let clock = server.clock();
     let step_ms = RESOLUTIONS[0].step_ms;
-    let mut outage = Outage::default();
     while !server.status().is_stopping() {
-        outage.check(server);
         let counters = Counters::read(server);
         let latencies = &server.metrics().latencies;
         let now_ms = clock.monotonic_ms();

@@ -6,7 +6,7 @@ mod plan;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use config::Config;
+use config::{Config, Purge};
 use peer::Input;
 use persistence::Files;
 use proto::Zxid;
@@ -51,17 +51,19 @@ impl PurgeThread {
 
     /// Runs until the server stops; the first purge is immediate.
     pub(crate) fn run(mut self) {
-        let interval = self.shared.config.purge.interval;
         let mut last: Option<Instant> = None;
         while !self.shared.status.is_stopping() {
+            let Purge { interval, snap_retain_count, disk_limit } = self.shared.live.get().purge;
             if interval.is_some_and(|interval| last.is_none_or(|at| at.elapsed() >= interval)) {
                 info!("Purge task started.");
-                self.purge(self.shared.config.purge.snap_retain_count as usize, || None);
+                self.purge(snap_retain_count as usize, || None);
                 info!("Purge task completed.");
                 last = Some(Instant::now());
             }
             // A directory that cannot be listed fails the next write, with its reason.
-            if let Ok(usage) = self.usage() {
+            if (interval.is_some() || disk_limit.is_some())
+                && let Ok(usage) = self.usage()
+            {
                 self.check(&usage);
             }
             let left =
@@ -77,7 +79,7 @@ impl PurgeThread {
     fn check(&mut self, usage: &DiskUsage) {
         let shared = self.shared.clone();
         let was_full = shared.disk.take_full();
-        let plan = Plan::new(&shared.config.purge, usage, was_full);
+        let plan = Plan::new(&shared.live.get().purge, usage, was_full);
         shared.disk.wake_every(plan.wake_bytes);
         if plan.purges_replaced {
             purge_replaced(&self.files.dirs, &shared.disk);
@@ -138,7 +140,7 @@ impl PurgeThread {
 
     fn warn_if_over(&mut self, usage: &DiskUsage, reason: &str) {
         let Some(budget) =
-            self.shared.config.purge.disk_limit.and_then(|limit| usage.budget(limit))
+            self.shared.live.get().purge.disk_limit.and_then(|limit| usage.budget(limit))
         else {
             return;
         };

@@ -13,7 +13,7 @@ pub(super) fn read(server: &ServerHandle, readings: &mut Readings) {
         return;
     };
     let (snapshots, logs) = usage.bytes_from(0);
-    let budget = config.purge.disk_limit.and_then(|limit| usage.budget(limit));
+    let budget = server.reloadable().purge.disk_limit.and_then(|limit| usage.budget(limit));
     let age_ms = usage.history_start_ms().map_or(0, |start_ms| (wall_ms() - start_ms).max(0));
     let values = [
         ("data_dir_free_bytes", usage.snap_volume.map(|volume| volume.free_bytes)),

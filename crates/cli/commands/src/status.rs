@@ -1,9 +1,8 @@
 //! `oxkeeper status`
 
-mod client_ports;
-
-use admin_types::members::{List, Member, Role};
-use command_line::{Failure, FailureKind, Outcome, Output, Target, TargetArgs};
+use admin_types::members::{List, Role};
+use command_line::survey::{has_quorum, is_serving};
+use command_line::{Failure, FailureKind, Outcome, Output, TargetArgs};
 use serde_json::json;
 
 use crate::member::list;
@@ -23,13 +22,9 @@ pub struct Args {
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
-        let target = if target.prefers_admin() {
-            target.by_admin_port().await?
-        } else {
-            target.by_servers().await?
-        };
-        let name = target.name();
-        let list = list_of(&target, output).await?;
+        let list = target.survey(has_quorum, output).await?;
+        let named = if target.prefers_admin() { target.without_servers_variable() } else { target };
+        let name = named.name();
         let has_quorum = has_quorum(&list);
         let may_fail = may_fail(&list);
         let voters = list.members.iter().filter(|member| member.voter);
@@ -70,58 +65,11 @@ impl Args {
     }
 }
 
-/// A server sees members that this machine may not reach. Java servers, and those without an admin
-/// port, are asked one by one.
-async fn list_of(target: &Target, output: Output) -> Result<List, Failure> {
-    let from_admin = async {
-        let admin = target.admin().await?;
-        let mut list: List = admin.get_json("/members", &[]).await?;
-        for member in &mut list.members {
-            if member.is_silent && member.role == Role::Unknown {
-                member.role = Role::Unreachable;
-            }
-        }
-        Ok::<List, Failure>(list)
-    };
-    // By default, another program may have the admin port.
-    let asked = if target.is_default() { Err(Failure::new("")) } else { from_admin.await };
-    match asked {
-        Ok(list) if has_quorum(&list) || target.prefers_admin() => Ok(list),
-        Err(failure) if target.prefers_admin() => Err(failure),
-        asked => {
-            // The server that has answered may be the one that is cut off.
-            let port = target.client_port(output).await?;
-            let seen = client_ports::list(&port, asked.as_ref().ok(), output).await;
-            match (asked, seen) {
-                (Ok(_), Ok(seen)) if has_quorum(&seen) => Ok(seen),
-                (asked, seen) => asked.or(seen),
-            }
-        }
-    }
-}
-
-fn is_serving(member: &Member) -> bool {
-    matches!(member.role, Role::Leader | Role::Follower | Role::Standalone)
-}
-
-/// A leader that has just lost its followers still calls itself one.
-fn has_quorum(list: &List) -> bool {
-    let voters = list.members.iter().filter(|member| member.voter);
-    let all = voters.clone().count();
-    let up = voters.filter(|member| member.is_up()).count();
-    if list.standalone {
-        list.members.iter().any(is_serving)
-    } else {
-        (list.leader.is_some() || list.members.iter().any(is_serving))
-            && (2 * up > all || list.has_special_quorum)
-    }
-}
-
 /// `None` if a quorum is not a simple majority, or a voter's state is unknown.
 fn may_fail(list: &List) -> Option<usize> {
     let voters = list.members.iter().filter(|member| member.voter);
     let all = voters.clone().count();
-    let up = voters.filter(|member| is_serving(member)).count();
+    let up = voters.filter(|member| member.is_up()).count();
     let is_known = list.members.iter().all(|member| !member.voter || member.role != Role::Unknown);
     (is_known && !list.has_special_quorum).then(|| up.saturating_sub(all / 2 + 1))
 }
