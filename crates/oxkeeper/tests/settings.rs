@@ -177,7 +177,11 @@ fn members_are_compared_and_reloaded_through_one_of_them() {
     assert!(code == 1 && out.contains("300m") && out.contains("900"), "{out}");
     assert!(err.contains("should not differ in oxkeeper.memoryLimit\n"), "{err}");
 
+    append(&file(3), &cluster.line(1).replacen("127.0.0.1", "127.0.0.9", 1));
+    assert!(run(&["diff"]).1.contains("server 3: restart pending: server.1=127.0.0.9"));
+
     append(&file(2), "maxCnxns=many");
+    assert!(run(&["diff"]).2.contains("the file of server 2 has an error"));
     append(&file(3), "maxCnxns=900");
     let (code, _, err) = run(&["reload", "--all"]);
     assert!(code == 1 && err.contains("Server 3 was not asked"), "{err}");

@@ -56,6 +56,10 @@ pub struct Member {
     /// Why it is not healthy.
     #[serde(default)]
     pub reason: Option<String>,
+    /// How often it has synced its log, if neither it nor its leader watches its disk. Only a rise of
+    /// this number shows that the disk works.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log_syncs: Option<u64>,
 }
 
 /// Whether a member can be relied on while another one is stopped.

@@ -61,6 +61,13 @@ impl Config {
             all.entry(key.to_owned()).or_insert(Value { text: String::new(), origin: None }).text =
                 text;
         }
+        // Without reconfiguration, a changed address takes a restart like any other setting.
+        let members = self.ensemble.membership.members.values();
+        for member in members.filter(|_| !self.ensemble.reconfig_enabled) {
+            let key = format!("server.{}", member.id);
+            let origin = self.file_entries.get(&key).map(|entry| entry.origin.clone());
+            all.insert(key, Value { text: member.to_string(), origin });
+        }
         all
     }
 

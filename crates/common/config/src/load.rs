@@ -93,6 +93,15 @@ impl Config {
         tls_dir::apply(&mut read, &mut properties, &mut notes)?;
         let mut config = Self::assemble(Source::File(path.to_owned()), read, properties, notes)?;
         config.ensemble = Ensemble { tls: config.ensemble.tls, ..ensemble };
+        let is_voter = |id: &ServerId| config.ensemble.membership.voters().any(|it| it.id == *id);
+        let unknown = config.preferred_leaders.iter().filter(|id| !is_voter(id));
+        let note = |id| {
+            Note::Ensemble(format!(
+                "oxkeeper.preferredLeaders names server {id}, which is no voter"
+            ))
+        };
+        let notes = Vec::from_iter(unknown.map(note));
+        config.notes.extend(notes.into_iter().filter(|_| config.ensemble.is_distributed()));
         Ok(config)
     }
 

@@ -81,10 +81,24 @@ impl OkToStop {
 
     /// An idle ensemble shows no hung disk. So a yes is confirmed after a write.
     async fn ask(&self, target: &Target, output: Output) -> Result<Vec<i64>, Obstacle> {
-        healthy_others(&survey(target, output).await?, &self.ids)?;
+        let before = survey(target, output).await?;
+        healthy_others(&before, &self.ids)?;
         write_nothing(target, output).await?;
         sleep(ACKNOWLEDGEMENT_TIME).await;
-        healthy_others(&survey(target, output).await?, &self.ids)
+        let mut after = survey(target, output).await?;
+        mark_stalled_logs(&before, &mut after);
+        healthy_others(&after, &self.ids)
+    }
+}
+
+/// Marks the members that tell only a count of syncs, if a write has not raised it.
+fn mark_stalled_logs(before: &List, after: &mut List) {
+    for member in &mut after.members {
+        let earlier = before.member(member.id).and_then(|it| it.log_syncs);
+        if member.log_syncs.is_some_and(|count| earlier.is_none_or(|earlier| count <= earlier)) {
+            member.health = Health::Unknown;
+            member.reason = Some("it has not synced its log after a write".to_owned());
+        }
     }
 }
 
@@ -296,6 +310,20 @@ mod tests {
         for (members, stopped) in [("hhh", &[7][..]), ("hh", &[2]), ("hhh", &[1, 2])] {
             let answer = healthy_others(&list(members, &[]), stopped);
             assert!(matches!(answer, Err(Obstacle::Final(_))), "{members}: {answer:?}");
+        }
+    }
+
+    #[test]
+    fn a_member_that_tells_only_its_syncs_has_to_sync_the_write() {
+        let with_syncs = |count| {
+            let mut list = list("hhh", &[]);
+            list.members[0].log_syncs = Some(count);
+            list
+        };
+        for (count, is_ok) in [(7, false), (8, true)] {
+            let mut after = with_syncs(count);
+            mark_stalled_logs(&with_syncs(7), &mut after);
+            assert_eq!(healthy_others(&after, &[3]).is_ok(), is_ok);
         }
     }
 

@@ -72,6 +72,9 @@ pub(super) async fn run(members: &Members, output: Output) -> Outcome {
         (!harmful.is_empty())
             .then(|| format!("the members should not differ in {}", harmful.join(", "))),
     );
+    let broken = reports.iter().filter(|report| report.file_error.is_some());
+    problems
+        .extend(broken.map(|report| format!("the file of server {} has an error", report.server)));
     if problems.is_empty() { printed.map(|()| 0) } else { Err(Failure::new(problems.join(". "))) }
 }
 

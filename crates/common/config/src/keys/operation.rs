@@ -108,7 +108,8 @@ pub fn harm_of_difference(key: &str) -> Option<&'static str> {
 /// Whether `key` is a path, an address or a port, which members need not share.
 pub fn is_of_host(key: &str) -> bool {
     let spec = by_key(key).or_else(|| by_property(key));
-    let names_place =
-        spec.is_some_and(|it| matches!(it.style, Style::Path | Style::Host) || it.unit == "port");
+    let names_place = spec.is_some_and(|it| {
+        matches!(it.style, Style::Path | Style::Host | Style::Member) || it.unit == "port"
+    });
     names_place && harm_of_difference(key).is_none()
 }

@@ -119,6 +119,18 @@ impl Judge<'_> {
             member.reason = Some("it takes part without its vote".to_owned());
         } else if member.health == Health::Unknown {
             (member.health, member.reason) = self.confirm(&member);
+            let state =
+                state.filter(|it| it.standing.is_none() && self.leader_standing().is_none());
+            if let Some(state) = state.filter(|_| member.is_healthy()) {
+                member.log_syncs = state.log_syncs;
+                if state.log_syncs.is_none() {
+                    member.health = Health::Unknown;
+                    member.reason = Some(
+                        "it tells nothing about its disk; add mntr to its 4lw.commands.whitelist"
+                            .to_owned(),
+                    );
+                }
+            }
         }
         member
     }
@@ -236,6 +248,15 @@ mod tests {
             let judged = judged([java(Role::Leader, count), follower(), follower()]);
             assert_eq!(judged[2], (Role::Follower, health), "{count:?}");
         }
+    }
+
+    #[test]
+    fn beside_a_java_leader_a_java_voter_has_to_tell_about_its_disk() {
+        let telling = ServerState { log_syncs: Some(7), ..java(Role::Follower, None).unwrap() };
+        let judged =
+            judged([java(Role::Leader, Some(2)), Ok(telling), own(Role::Follower, 1, &[])]);
+        let health = Vec::from_iter(judged.into_iter().map(|(_, health)| health));
+        assert_eq!(health, [Health::Unknown, Health::Healthy, Health::Healthy]);
     }
 
     #[test]

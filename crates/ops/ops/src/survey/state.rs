@@ -18,6 +18,8 @@ pub struct ServerState {
     pub standing: Option<Standing>,
     /// How many followers a leader without a standing counts in `mntr`.
     pub synced_followers: Option<usize>,
+    /// How often a voter without a standing has synced its log, by `mntr`.
+    pub log_syncs: Option<u64>,
     /// The whole answer to `srvr`.
     pub text: String,
 }
@@ -78,9 +80,10 @@ pub async fn state_of<F: Future<Output = Result<String, AskError>>>(
         let detailed = ask(word).await.map(ServerState::parse);
         state = detailed.ok().filter(|it| it.role != Role::Unknown).unwrap_or(state);
     }
-    if state.role == Role::Leader && state.standing.is_none() {
+    if matches!(state.role, Role::Leader | Role::Follower) && state.standing.is_none() {
         let metrics = ask("mntr".to_owned()).await.unwrap_or_default();
         state.synced_followers = Srvr(&metrics).number("zk_synced_followers");
+        state.log_syncs = Srvr(&metrics).number("zk_cnt_fsynctime");
     }
     Ok(state)
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use admin_types::members::{List, Member, Standing};
+use admin_types::members::{List, Member, Role, Standing};
 use axum::http::StatusCode;
 use client::Server;
 use config::Quorum;
@@ -87,6 +87,10 @@ async fn ask_client_port(port: &MemberPort) -> Result<ServerState, AskError> {
     let state = survey::state_of(ask).await?;
     match state.id() {
         Some(id) if id != port.id => Err(AskError::OtherServer { id }),
+        // The election port or the leader may still know the member.
+        _ if state.role == Role::Unknown => {
+            Err(AskError::NoAnswer { cause: "the answer is not a ZooKeeper server's".to_owned() })
+        }
         _ => Ok(state),
     }
 }

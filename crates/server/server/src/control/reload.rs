@@ -125,7 +125,12 @@ impl ServerHandle {
                 || listeners.is_unified_with_tls_dir && listeners.secure.is_none()
         };
         match key {
-            TLS_MODE | UNIFIED_PORT => follows_mode(self.config()) && follows_mode(new),
+            TLS_MODE | UNIFIED_PORT => {
+                // Members that connect without TLS need a restart before any port requires it.
+                let is_ready =
+                    !self.config().is_distributed() || self.config().ensemble.tls.enabled;
+                is_ready && follows_mode(self.config()) && follows_mode(new)
+            }
             // The console's routes exist only if they were free at the start.
             "oxkeeper.console" => {
                 !self.config().admin.console.is_displaced && !new.admin.console.is_displaced

@@ -330,7 +330,8 @@ fn waiting_text(
         return format!(
             "Waiting for {}, which may have writes that the others lack: this server has restored \
              data and has stayed out of an older ensemble, and a Java voter does not tell whether it \
-             has lost writes. If they are lost, stop this server, move its version-2 away, and run \
+             has lost writes. If they are lost, stop this server, move version-2 out of its dataDir and dataLogDir, \
+             and run \
              `oxkeeper restore` again",
             list(absent)
         );
