@@ -27,7 +27,9 @@ fn seeds_run_without_violation() {
 
 #[test]
 fn seeds_that_once_failed_run_without_violation() {
-    for seed in [6951, 19_303, 4_801_817, 4_815_555, 5_002_255, 5_003_119, 5_009_246, 5_010_616] {
+    for seed in
+        [6951, 19_054, 19_303, 4_801_817, 4_815_555, 5_002_255, 5_003_119, 5_009_246, 5_010_616]
+    {
         let violation = sim::run(seed).violation;
         assert!(violation.is_none(), "seed {seed}: {violation:?}");
     }

@@ -41,6 +41,8 @@ pub(super) struct HealthMonitor {
     /// The last time at which this server was cut off in its present role.
     last_cut_off_ms: Option<i64>,
     given_way_until_ms: Option<i64>,
+    /// When a voter last said that it follows this server, which had given way.
+    followed_ms: i64,
     /// What the other voters were last told.
     announced: Health,
     next_transfer_ms: i64,
@@ -58,6 +60,7 @@ impl HealthMonitor {
             cut_off_until_ms: i64::MIN,
             last_cut_off_ms: None,
             given_way_until_ms: None,
+            followed_ms: i64::MIN,
             announced: Health::default(),
             next_transfer_ms: i64::MIN,
         }
@@ -167,6 +170,30 @@ impl Member {
             let silent_ms = asked_ms + self.settings.limits.heartbeat_timeout_ms;
             self.health.cut_off_until_ms = now_ms + silent_ms;
         }
+    }
+
+    pub(super) fn note_followers(&mut self) {
+        // Once this server stands, those that follow it have elected it.
+        if self.stance == Some(rules::Stance::Stand) {
+            return;
+        }
+        let follows = |report: &&Report| {
+            report.state == ServerState::Following
+                && report.vote.is_some_and(|(leader, _)| leader == self.me)
+        };
+        let latest =
+            self.reports.all().map(|(_, report)| report).filter(follows).map(|it| it.at_ms).max();
+        if let Some(at_ms) = latest.filter(|_| self.has_given_way()) {
+            self.health.followed_ms = self.health.followed_ms.max(at_ms);
+        }
+    }
+
+    /// Since when the others have been able to elect a leader without this server. Voters that still
+    /// try to follow it cannot, but they are awaited for one heartbeat timeout at most.
+    pub(super) fn waiting_since_ms(&self) -> i64 {
+        let latest_ms =
+            self.role_began_ms.saturating_add(self.settings.limits.heartbeat_timeout_ms);
+        self.health.followed_ms.clamp(self.role_began_ms, latest_ms)
     }
 
     /// The other voters that have lately given way.

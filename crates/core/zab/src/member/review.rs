@@ -52,11 +52,12 @@ impl Member {
 
     /// Decides how this server takes part, once its tree has been compared.
     fn review_part(&mut self, now_ms: i64, history: &dyn History) {
+        self.note_followers();
         let own = self.own_report(now_ms, history);
         let quorums = self.consulted_quorums();
         let voters = self.reports.voters(&quorums, self.me, &own);
         let has_oracle = self.election.oracle().is_configured();
-        let has_waited = now_ms - self.role_began_ms >= self.stand_back_ms();
+        let has_waited = now_ms - self.waiting_since_ms() >= self.stand_back_ms();
         let was_opposed = self.recovered.was_opposed;
         let search = Search { began_ms: self.role_began_ms, has_waited, has_oracle, was_opposed };
         let stance = rules::stance(&voters, search);
