@@ -6,8 +6,9 @@
 # When all servers are on this machine, one file describes them all. Each then gets a folder N in
 # dataDir with its own myid and configuration, and its client port from its server line.
 #
-#   ZK_SSH        the command that reaches a host     (default ssh)
-#   ZK_SSH_OPTS   its options                         (default -o ConnectTimeout=10)
+#   ZK_SSH               the command that reaches a host             (default ssh)
+#   ZK_SSH_OPTS          its options                                 (default -o ConnectTimeout=10)
+#   ZK_RESTART_TIMEOUT   how long each step of `restart` may wait    (default 10m)
 
 # Also when called as `sh script`.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
@@ -116,13 +117,142 @@ done
 expected='^$^'
 [ "$1" = status ] || expected='^oxkeeper: .* has no quorum: '
 
+# Prefixes what a command has printed about the server $1, which is an entry of SERVERS.
+label() {
+  sed -e '/^ZooKeeper JMX enabled/d' -e '/^Using config: /d' -e "/$expected/d" \
+    -e "s|^|server.${1%% *} ($(host_of "${1#* }")): |"
+}
+
+# Runs the command $1 of zkServer.sh for the server $2.
+control() {
+  run_server "$1" "${2%% *}" "${2#* }" "$(host_of "${2#* }")" 2>&1 | label "$2"
+  return "${PIPESTATUS[0]}"
+}
+
+# Prints HOST:PORT of the server line $1: its plain client port, or with $2=secure its TLS port.
+client_address() {
+  local listed host bound
+  if [ "$2" = secure ]; then
+    IFS=';' read -r _ _ listed <<< "$1"
+    listed="${listed:-$(config_get secureClientPort)}"
+  else
+    IFS=';' read -r _ listed _ <<< "$1"
+    listed="${listed:-$(config_get clientPort)}"
+  fi
+  [ -n "$listed" ] || return 1
+  host="$(host_of "$1")"
+  [[ "$listed" != *:* ]] || bound="$(host_of "$listed")"
+  [[ "$bound" =~ ^[0.:]*$ ]] || host="$bound"
+  [[ "$host" != *:* ]] || host="[$host]"
+  echo "$host:${listed##*:}"
+}
+
+# Sets CONNECTION to the options with which `oxkeeper member` reaches the servers.
+find_connection() {
+  local server address plain="" secure="" tls_dir
+  for server in "${SERVERS[@]}"; do
+    address="$(client_address "${server#* }")" && plain+=",$address"
+    address="$(client_address "${server#* }" secure)" && secure+=",$address"
+  done
+  tls_dir="$(config_get oxkeeper.tls.dir)"
+  [ -z "$tls_dir" ] || export OXKEEPER_TLS_DIR="${OXKEEPER_TLS_DIR:-$tls_dir}"
+  # A caller with TLS settings cannot use a plain port.
+  if [ -n "$secure" ] && [[ -z "$plain" || -n "$OXKEEPER_TLS_DIR$OXKEEPER_CACERT" ||
+    "$CLIENT_JVMFLAGS" == *zookeeper.client.secure=true* ]]; then
+    CONNECTION=(--servers "${secure#,}" --tls)
+  else
+    CONNECTION=(--servers "${plain#,}")
+  fi
+}
+
+# Runs `oxkeeper member $1` for the server $2, with further options.
+ask() {
+  "$OXKEEPER" member "$1" "${2%% *}" "${@:3}" "${CONNECTION[@]}" 2>&1 < /dev/null | label "$2"
+  return "${PIPESTATUS[0]}"
+}
+
+wait_healthy() {
+  ask wait-healthy "$1" --for 3s --timeout "$TIMEOUT"
+}
+
+# Ends a restart that has not reached the servers in the arguments.
+give_up() {
+  [ $# -eq 0 ] || echo "Not restarted: server ${*%% *}. To restart all servers at once, with an" \
+    "outage, run zk.sh stop and zk.sh start." >&2
+  exit 1
+}
+
+# Restarts one server at a time, and none that the quorum needs.
+rolling_restart() {
+  local server output members role voters code=0 patience="$TIMEOUT"
+  local started=() running=() idle=() followers=() leaders=() queue
+
+  # Servers that are down come first, because the others may be stopped only once these are back.
+  for server in "${SERVERS[@]}"; do
+    if output="$(control start "$server")"; then
+      started+=("$server")
+    elif [[ "$output" == *"already running as process"* ]]; then
+      running+=("$server")
+      continue
+    else
+      # If the quorum needs this server, waiting does not bring it back.
+      code=1 patience=10s
+    fi
+    printf '%s\n' "$output"
+  done
+
+  find_connection
+  # Without a quorum it fails, but still prints its table.
+  members="$("$OXKEEPER" status "${CONNECTION[@]}" 2>&1 < /dev/null)"
+  if ! grep -q '^ID ' <<< "$members"; then
+    echo "Cannot ask the servers for their health: $members" >&2
+    give_up "${running[@]}"
+  fi
+  for server in "${running[@]}"; do
+    role="$(awk -v id="${server%% *}" '$1 == id { print $2 }' <<< "$members")"
+    case "$role" in
+      looking) idle+=("$server") ;;
+      leader) leaders+=("$server") ;;
+      *) followers+=("$server") ;;
+    esac
+  done
+  queue=("${idle[@]}" "${followers[@]}" "${leaders[@]}")
+
+  # A server without a leader is in no quorum, and may need this restart to find one.
+  for server in "${idle[@]}"; do
+    queue=("${queue[@]:1}")
+    control restart "$server" || give_up "${queue[@]}"
+    started+=("$server")
+  done
+
+  voters="$(printf '%s\n' "${SERVERS[@]}" | grep -c -v -i ':observer')"
+  if [ "$voters" -le 2 ] && [ "${#queue[@]}" -gt 0 ]; then
+    echo "With fewer than three voters, clients wait while one of them restarts." >&2
+  fi
+  for server in "${queue[@]}"; do
+    if [ "$voters" -gt 2 ]; then
+      ask ok-to-stop "$server" --wait --timeout "$patience" || give_up "${queue[@]}"
+    fi
+    queue=("${queue[@]:1}")
+    # What keeps this server from coming back would stop the next one too.
+    control restart "$server" && wait_healthy "$server" || give_up "${queue[@]}"
+  done
+
+  [ "$code" -eq 0 ] || return 1
+  for server in "${started[@]}"; do
+    wait_healthy "$server" || return 1
+  done
+}
+
+# A single server has no other that could keep the quorum.
+if [ "$1" = restart ] && [ "${#SERVERS[@]}" -gt 1 ]; then
+  TIMEOUT="${ZK_RESTART_TIMEOUT:-10m}"
+  rolling_restart
+  exit
+fi
+
 code=0
 for server in "${SERVERS[@]}"; do
-  id="${server%% *}"
-  host="$(host_of "${server#* }")"
-  run_server "$1" "$id" "${server#* }" "$host" 2>&1 |
-    sed -e '/^ZooKeeper JMX enabled/d' -e '/^Using config: /d' -e "/$expected/d" \
-      -e "s|^|server.$id ($host): |"
-  [ "${PIPESTATUS[0]}" -eq 0 ] || code=1
+  control "$1" "$server" || code=1
 done
 exit "$code"

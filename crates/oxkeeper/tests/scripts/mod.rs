@@ -137,6 +137,15 @@ fn zk_sh_starts_and_stops_a_local_ensemble() {
             && printed.matches("Mode: leader\n").count() == 1
             && printed.matches("Mode: follower\n").count() == 2
     });
+
+    // The server that is down is started first, and the other two are stopped only after a yes.
+    let third = installed.path("data/3/zoo.cfg");
+    installed.succeed("zkServer.sh", &["stop", third.to_str().unwrap()]);
+    let restarted = installed.succeed("zk.sh", &["restart"]);
+    assert!(restarted.starts_with("server.3 (127.0.0.1): Starting zookeeper"), "{restarted}");
+    assert_eq!(restarted.matches("Yes: without server").count(), 2, "{restarted}");
+    assert_eq!(restarted.matches("Healthy for").count(), 3, "{restarted}");
+
     let stopped = installed.succeed("zk.sh", &["stop"]);
     assert_eq!(stopped.matches("Stopping zookeeper ... STOPPED\n").count(), 3, "{stopped}");
 }
