@@ -133,6 +133,24 @@ for host in 1 2 3; do
   serves "$host"
 done
 
+# A reload reaches the running server, although the file now names another port.
+before=$(property 3 MainPID)
+on 3 cp "$config" /zoo.cfg.good
+on 3 sed -i 's/;2181$/;2182/' "$config"
+printf '%s\n' admin.serverPort=8081 maxClientCnxns=77 | on 3 tee --append "$config" >/dev/null
+on 3 systemctl reload zookeeper
+[[ $(on 3 oxkeeper settings show maxClientCnxns) == *' 77 '*applied ]]
+
+# A file with an error fails the reload, and the server runs on.
+on 3 sed -i 's/^maxClientCnxns=.*/maxClientCnxns=many/' "$config"
+status=0
+on 3 systemctl reload zookeeper 2>reload.log || status=$?
+[ "$status" = 1 ]
+eventually on 3 journalctl --unit zookeeper --grep 'maxClientCnxns.*many'
+on 3 cp /zoo.cfg.good "$config"
+[ "$(property 3 MainPID)" = "$before" ]
+serves 3
+
 # The site's policy forbids the restart.
 on 2 sh -c 'echo "exit 101" >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d'
 before=$(property 2 MainPID)

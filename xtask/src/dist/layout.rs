@@ -32,6 +32,7 @@ pub fn fill(root: &Path, distribution: &Path, data: &Path) -> Result<()> {
     copy(&sources.join("zookeeper.service"), &data.join(unit))?;
     copy(&sources.join("zookeeper-env.sh"), &data.join(SAMPLES).join("zookeeper-env.sh"))?;
     copy(&sources.join("package-setup.sh"), &data.join(SETUP))?;
+    copy(&sources.join("reload.sh"), &data.join("usr/share/zookeeper/reload.sh"))?;
     configure(distribution, &data.join(SAMPLES).join("zoo.cfg"))?;
     copy_manual(distribution, &data.join(DOCS))?;
     copy(&distribution.join("LICENSE"), &data.join(DOCS).join("copyright"))?;
