@@ -31,6 +31,7 @@ from simulated import SimulatedCluster
 
 IS_FULL = "--full" in sys.argv
 BACKUP = {"enabled": True, "to": "/backup/zk", "existingClaim": "backup"}
+REPAIR = {"skipHealthCheck": True}
 
 
 def rendered_values(_: Release) -> None:
@@ -53,6 +54,10 @@ def life_cycle(release: Release) -> None:
         release.upgrade(podAnnotations={"revision": "2"})
         release.check("rolling restart", load)
         assert not set(node.servers().values()) & set(untouched.values())
+
+        with release.crashed("zk-0"):
+            release.assert_refused(podAnnotations={"revision": "3"})
+        release.check("refused to restart a second pod", load)
 
         for pod in ("zk-0", "zk-1", "zk-2") if IS_FULL else ("zk-0",):
             with release.crashed(pod):
@@ -128,10 +133,10 @@ def scaling_with_faults(release: Release) -> None:
         release.check("rolled back", load)
 
         with release.crashed("zk-1"):
-            release.upgrade(replicaCount=5)
+            release.upgrade(replicaCount=5, memberJobs=REPAIR)
         release.check("scaled while a server was down", load)
         with release.crashed("zk-3", "zk-4"):
-            release.upgrade(replicaCount=1)
+            release.upgrade(replicaCount=1, memberJobs={})
         release.check("scaled while two servers were down", load)
         # The volumes of those two still list five voters.
         release.grow_while_cut_off(5)
@@ -139,7 +144,7 @@ def scaling_with_faults(release: Release) -> None:
 
         with release.crashed("zk-0", "zk-1"):
             try:
-                release.cluster.upgrade(release.values | {"replicaCount": 3})
+                release.cluster.upgrade(release.values | {"replicaCount": 3, "memberJobs": REPAIR})
             except RuntimeError:
                 load.wait_for_progress()
             else:
@@ -159,6 +164,38 @@ def scaling_with_faults(release: Release) -> None:
         wait_until("the pods are ready", release.cluster.is_rolled_out)
         with connected(f"{node.pods['zk-0'].address}:2181") as client:
             assert client.exists(f"/{next(iter(load.acknowledged))}")
+
+
+def upgrades_wait_for_health(release: Release) -> None:
+    node = release.node
+    with under_load(release) as load:
+        release.upgrade(replicaCount=4)
+        release.check("first start", load)
+
+        with release.crashed("zk-1"):
+            release.assert_refused(replicaCount=3)
+        release.check("refused to remove a voter while one that stays was down", load)
+        with release.crashed("zk-3"):
+            release.upgrade(replicaCount=3)
+        release.check("removed the voter that was down", load)
+
+        others = {name: pod for name, pod in node.servers().items() if name != "zk-0"}
+        with contextlib.ExitStack() as upgrade:
+            with release.crashed("zk-0"):
+                upgrade.enter_context(release.upgrading(podAnnotations={"revision": "2"}))
+                wait_until("the hook waits", lambda: "zk-0 is not ready" in release.job_log("health"))
+                assert all(pod.is_ready for pod in others.values()), "a second pod was stopped"
+        release.check("upgraded once the pod was back", load)
+        assert "Healthy for 10s: server 1" in release.job_log("health"), release.job_log("health")
+
+        with release.crashed("zk-2"):
+            release.upgrade(podAnnotations={"revision": "3"}, memberJobs=REPAIR)
+        release.check("repaired", load)
+        with release.crashed(*node.servers()):
+            upgrade.enter_context(release.upgrading(podAnnotations={"revision": "4"}, memberJobs={}))
+            wait_until("the hook passes", lambda: "No server answers" in release.job_log("health"))
+        upgrade.close()
+        release.check("upgraded while no server ran", load)
 
 
 def repeated_changes(release: Release) -> None:
@@ -239,6 +276,9 @@ def tls(release: Release) -> None:
         release.check("first start with TLS", load)
         release.upgrade(replicaCount=4)
         release.check("scaled with TLS", load)
+        with release.crashed("zk-0"):
+            release.assert_refused(podAnnotations={"revision": "2"})
+        release.check("refused to restart a second pod with TLS", load)
         release.cluster.run_cron_job("zk-backup")
         pod = release.node.pods["zk-0"]
         with contextlib.suppress(KazooException), connected(f"{pod.address}:2181") as client:
@@ -251,7 +291,7 @@ def tls(release: Release) -> None:
 
 SHORT_TESTS: list[Callable[[Release], None]] = [rendered_values, life_cycle]
 ALL_TESTS = [*SHORT_TESTS, first_start_in_any_order, scaling_with_faults, repeated_changes, addresses_exchanged]
-ALL_TESTS += [volumes_of_another_ensemble, restore, tls, tls_turned_on]
+ALL_TESTS += [upgrades_wait_for_health, volumes_of_another_ensemble, restore, tls, tls_turned_on]
 
 
 def main() -> None:

@@ -39,6 +39,10 @@ class Rendered:
         backups = [it["jobTemplate"]["spec"] for it in self.specs("CronJob")]
         return [it["template"]["spec"] for it in self.specs("StatefulSet") + self.specs("Job") + backups]
 
+    def hooks(self, event: str) -> set[str]:
+        jobs = [it["metadata"] for it in self._objects if it["kind"] == "Job"]
+        return {job["name"] for job in jobs if event in job["annotations"]["helm.sh/hook"].split(",")}
+
     def settings(self) -> dict[str, str]:
         (text,) = (it["value"] for it in self.pods()[0]["containers"][0]["env"] if it["name"] == "ZOO_CFG_EXTRA")
         pairs = [word.split("=", 1) for word in text.split()]
@@ -193,6 +197,16 @@ def leaves(values: Object, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[s
             yield (*path, key), value
 
 
+def health_check() -> None:
+    health = "zk-oxkeeper-health"
+    # That is what --reuse-values makes of a release that has neither value.
+    reused = Rendered("memberJobs: {skipHealthCheck: null, healthTimeoutSeconds: null}")
+    assert reused.text == Rendered().text
+    assert health in reused.hooks("pre-upgrade") - reused.hooks("pre-rollback")
+    for values in ("replicaCount: 1", "memberJobs: {skipHealthCheck: true}"):
+        assert Rendered(values).hooks("pre-upgrade") == {"zk-oxkeeper-shrink"}, values
+
+
 def every_value_renders() -> None:
     peers: list[Object] = [{"podSelector": {}}]
     others: Object = {
@@ -317,7 +331,7 @@ def refusals() -> None:
 
 
 def check_all() -> None:
-    checks = [every_value_renders, refusals, defaults_give_way, spellings, ports_follow_settings, images]
+    checks = [every_value_renders, refusals, defaults_give_way, spellings, ports_follow_settings, images, health_check]
     checks += [storage_classes, assigned_user, backup_job, required_anti_affinity, subchart, harmless_values]
     with ThreadPoolExecutor(2) as pool:
         for result in [pool.submit(check) for check in checks]:

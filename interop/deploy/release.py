@@ -42,6 +42,23 @@ class Release:
         helm.join()
         assert has_succeeded
 
+    def assert_refused(self, **changes: object) -> None:
+        """The health check fails the upgrade before it touches a pod."""
+        running = {name: pod for name, pod in self.node.servers().items() if pod.is_ready}
+        try:
+            self.cluster.upgrade(self.values | changes | {"memberJobs": {"healthTimeoutSeconds": 3}})
+        except RuntimeError as error:
+            assert "zk-health" in str(error), error
+        else:
+            raise AssertionError(f"{changes} was accepted")
+        assert "is not ready" in self.job_log("health"), self.job_log("health")
+        assert running.items() <= self.node.servers().items(), "a pod was replaced"
+
+    def job_log(self, job: str) -> str:
+        """The output of the job's newest pod, which Helm may have deleted."""
+        logs = sorted(self.node.folder.glob(f"zk-{job}-*/log"), key=lambda path: path.stat().st_mtime)
+        return logs[-1].read_text() if logs else ""
+
     def uninstall(self) -> None:
         self.cluster.uninstall()
         wait_until("the pods are gone", lambda: not self.node.servers())

@@ -56,10 +56,12 @@ class SimulatedCluster:
         def hooks(manifest: Object) -> str:
             return manifest["metadata"].get("annotations", {}).get("helm.sh/hook", "")
 
+        def weight(hook: Object) -> int:
+            return int(hook["metadata"]["annotations"].get("helm.sh/hook-weight", 0))
+
         def run_hooks(event: str) -> None:
-            for job in manifests:
-                if event in hooks(job).split(","):
-                    self._run_job(job["metadata"]["name"], job["spec"])
+            for job in sorted((it for it in manifests if event in hooks(it).split(",")), key=weight):
+                self._run_job(job["metadata"]["name"], job["spec"])
 
         manifests = render(values)
         run_hooks(f"pre-{action}")

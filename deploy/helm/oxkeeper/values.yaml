@@ -94,8 +94,12 @@ networkPolicy:
   # Who else may reach the admin port.
   adminFrom: []
 
-# The jobs that add and remove voters.
+# The jobs that check the servers' health before an upgrade, and that add and remove voters.
 memberJobs:
+  # Lets an upgrade restart pods while one is down, which can cost the quorum. Set it for one repair.
+  skipHealthCheck: false
+  # How long an upgrade waits for healthy servers. Keep it below Helm's --timeout.
+  healthTimeoutSeconds: 120
   podAnnotations: {}
   resources:
     requests: {cpu: 10m, memory: 32Mi}
