@@ -110,6 +110,54 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value }} unanswered requests."
           description: Check for a full or slow disk. `oxkeeper top` shows the busiest clients.
 
+      # The pause of an election leaves the range before `for` ends. A few requests have no percentile,
+      # and the delays of tenant limits are intended.
+      - alert: OxkeeperSlowRequests
+        expr: |
+          histogram_quantile(0.99, rate(request_latency_seconds_bucket[5m])) > 1
+          and rate(request_latency_seconds_count[5m]) > 1
+          and on (namespace, job, instance) has_leader
+          unless on (namespace, job, instance)
+            sum without (stage) (rate(request_stage_seconds_total{stage="limit"}[5m]))
+            > 0.5 * sum without (stage) (rate(request_stage_seconds_total[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "1% of the {{ $labels.type }}s on {{ $labels.instance }} take over {{ $value | humanizeDuration }}."
+          description: "`oxkeeper top --slow` shows the slow requests, and where they have waited."
+
+      # Clients that exit without closing their sessions cause a steady rate, so it takes a jump too.
+      - alert: OxkeeperMassSessionExpiry
+        expr: |
+          sum by (namespace, job) (increase(stale_sessions_expired[5m])) > 20
+          and sum by (namespace, job) (increase(stale_sessions_expired[5m]))
+            > 0.2 * max by (namespace, job) (max_over_time(global_sessions[10m]))
+          and sum by (namespace, job) (rate(stale_sessions_expired[5m]))
+            > 5 * sum by (namespace, job) (rate(stale_sessions_expired[10m] offset 5m))
+          and on (namespace, job) has_leader
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value | printf "%.0f" }} sessions of {{ $labels.job }} have expired in 5 minutes.'
+          description: Their ephemeral nodes and locks are gone. Check the clients' hosts and network, and `oxkeeper events`.
+
+      # The base is the peak of a whole earlier day, so neither a daily cycle nor a server that is
+      # loading its data counts as growth. A new ensemble gets two days to fill.
+      - alert: OxkeeperTreeGrowing
+        expr: |
+          (
+            max by (namespace, job) (znode_count)
+              > 1.5 * max by (namespace, job) (max_over_time(znode_count[1d] offset 1d)) + 100000
+            or max by (namespace, job) (approximate_data_size)
+              > 1.5 * max by (namespace, job) (max_over_time(approximate_data_size[1d] offset 1d)) + 100 * 1024 * 1024
+          )
+          and on (namespace, job) last_over_time(has_leader[1d] offset 2d)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The tree of {{ $labels.job }} has grown by more than half since yesterday's peak.
+          description: Look for a client that creates nodes and never deletes them. `oxkeeper top` shows the busiest paths.
+
       - alert: OxkeeperMemoryNearLimit
         expr: memory_used_bytes / (memory_limit_bytes > 0) > 0.85 and has_leader
         for: 10m
@@ -140,6 +188,15 @@ groups:
         annotations:
           summary: The certificate of the {{ $labels.key }} port of {{ $labels.instance }} has less than 14 days left.
           description: Renew it. If its file is new already, look for a failed reload in the log, or restart the server.
+
+      # Every rolling change passes through a difference. Members without the metric are not compared.
+      - alert: OxkeeperSettingsDiffer
+        expr: max by (namespace, job) (settings_checksum) != min by (namespace, job) (settings_checksum)
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: The members of {{ $labels.job }} run with different settings.
+          description: "`oxkeeper settings diff` shows them. Correct zoo.cfg, and reload or restart those members."
 
       - alert: OxkeeperDataNeedsRepair
         expr: data_needs_repair == 1

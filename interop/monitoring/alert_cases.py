@@ -12,6 +12,14 @@ LATE_CASE, LATE_MINUTES = "no backup in the hour after a restart", 80
 # Values by metric and server; promtool's notation.
 Series = dict[tuple[str, int], str]
 
+
+def latencies(fast: str, all_of_them: str) -> dict[str, str]:
+    """The counts of writes: those of at most a second, and all."""
+    bucket = 'request_latency_seconds_bucket{{type="write",le="{}"}}'.format
+    counts = [bucket("2.5"), bucket("+Inf"), 'request_latency_seconds_count{type="write"}']
+    return {bucket("1.0"): fast} | dict.fromkeys(counts, all_of_them)
+
+
 HEALTHY: Series = {
     (metric, server): value if "x" in value else value + STEADY
     for server in (1, 2, 3)
@@ -40,6 +48,14 @@ HEALTHY: Series = {
         "data_needs_repair": "0",
         "digest_mismatches_count": "0",
         "audit_records_dropped": "0",
+        "global_sessions": "200",
+        "stale_sessions_expired": "3",
+        "znode_count": "1000",
+        "approximate_data_size": "50000",
+        "settings_checksum": "4000000000",
+        'request_stage_seconds_total{stage="limit"}': f"0+1{STEADY}",
+        'request_stage_seconds_total{stage="log_sync"}': f"0+50{STEADY}",
+        **latencies(f"0+5990{STEADY}", f"0+6000{STEADY}"),
     }.items()
 } | {("synced_followers", 1): "2" + STEADY, ("follower_lag", 1): "5" + STEADY}
 
@@ -50,6 +66,10 @@ def steady(metric: str, value: int, *servers: int) -> Series:
 
 def stopped(*servers: int) -> Series:
     return {("up", n): "1x5 0x15" for n in servers} | {("has_leader", n): "1x5 stale" for n in servers}
+
+
+def on_server(server: int, values: dict[str, str]) -> Series:
+    return {(metric, server): value for metric, value in values.items()}
 
 
 CASES: list[tuple[str, Series, list[str]]] = [
@@ -79,6 +99,21 @@ CASES: list[tuple[str, Series, list[str]]] = [
     ("the history of a new server", {("history_age_seconds", 2): f"0+60{STEADY}"}, []),
     ("a short history", steady("history_age_seconds", 120, 2), ["HistoryShort"]),
     ("a queue", steady("outstanding_requests", 1000, 2), ["RequestsQueued"]),
+    ("slow writes", on_server(2, latencies(f"0+5000{STEADY}", f"0+6000{STEADY}")), ["SlowRequests"]),
+    ("writes that a tenant limit delays",
+     on_server(2, latencies(f"0+5000{STEADY}", f"0+6000{STEADY}"))
+     | {('request_stage_seconds_total{stage="limit"}', 2): f"0+2000{STEADY}"}, []),
+    ("no requests", on_server(2, latencies("9" + STEADY, "9" + STEADY)), []),
+    ("a slow write a minute", on_server(2, latencies("0" + STEADY, RISING)), []),
+    ("the pause of an election", on_server(2, latencies("0+6000x16 96000+6000x3", f"0+6000{STEADY}")), []),
+    ("half of the sessions expire", {("stale_sessions_expired", 1): "3x16 103x3"}, ["MassSessionExpiry"]),
+    ("a small part of many sessions",
+     {("stale_sessions_expired", 1): "3x16 103x3"} | steady("global_sessions", 5000, 1, 2, 3), []),
+    ("all of a few sessions", {("stale_sessions_expired", 1): "3x16 13x3"} | steady("global_sessions", 10, 1, 2, 3),
+     []),
+    ("clients that never close their sessions", {("stale_sessions_expired", 1): f"0+100{STEADY}"}, []),
+    ("the same across a restart of the leader",
+     {("stale_sessions_expired", 1): "0+100x15 0x4", ("stale_sessions_expired", 2): "0x15 100+100x4"}, []),
     ("little memory", steady("memory_used_bytes", 90, 2), ["MemoryNearLimit"]),
     ("no memory", {("memory_refused_writes", 1): RISING}, ["WritesRefused"]),
     ("many connections", steady("open_file_descriptor_count", 90, 2), ["FileDescriptorsNearLimit"]),
@@ -99,12 +134,48 @@ CASES: list[tuple[str, Series, list[str]]] = [
     ("a blocked log", {("audit_records_dropped", 2): RISING}, ["AuditRecordsDropped"]),
 ]
 
+# Their samples are half an hour apart, and the alerts are read after three days.
+DAYS_HEALTHY: Series = {
+    (metric, server): f"{value}x144"
+    for server in (1, 2, 3)
+    for metric, value in {
+        "up": 1,
+        "has_leader": 1,
+        "znode_count": 10**6,
+        "approximate_data_size": 10**9,
+        "settings_checksum": 4_000_000_000,
+    }.items()
+}
+
+
+def everywhere(metric: str, values: str) -> Series:
+    return {(metric, server): values for server in (1, 2, 3)}
+
+
+DAYS_CASES: list[tuple[str, Series, list[str]]] = [
+    ("three quiet days", {}, []),
+    ("leaked nodes", everywhere("znode_count", "1000000x96 1000000+20000x47"), ["TreeGrowing"]),
+    ("growing values", everywhere("approximate_data_size", "1000000000x120 2000000000x23"), ["TreeGrowing"]),
+    ("slow growth", everywhere("znode_count", "1000000+2000x144"), []),
+    ("a small tree that has tripled", everywhere("znode_count", "1000x120 3000x23"), []),
+    ("a daily peak at changing hours",
+     everywhere("znode_count", "1000000x70 5000000x5 1000000x61 5000000x5"), []),
+    ("a restart of all a day ago", everywhere("znode_count", "1000000x91 0x5 1000000x46"), []),
+    ("an ensemble that was filled on its second day",
+     everywhere("znode_count", "_x60 5x40 1000000x43") | everywhere("has_leader", "_x60 1x84"), []),
+    ("a member with other settings", {("settings_checksum", 2): "4000000000x130 4000000001x13"}, ["SettingsDiffer"]),
+    ("a slow rolling change", {("settings_checksum", 2): "4000000000x140 7x3"}, []),
+    ("a finished change", everywhere("settings_checksum", "4000000000x100 7x43"), []),
+    ("a Java member", {("settings_checksum", 2): "_x145"}, []),
+]
+
 # Another program's job with the same common names, which must fire nothing.
 OTHER_JOB = {"up": "0" + STEADY, "process_start_time_seconds": RISING, "outstanding_requests": "9999" + STEADY}
+OTHER_JOB |= latencies("0" + STEADY, f"0+6000{STEADY}")
 
 
 def alerts() -> set[str]:
-    return {f"Oxkeeper{name}" for _, _, names in CASES for name in names}
+    return {f"Oxkeeper{name}" for _, _, names in CASES + DAYS_CASES for name in names}
 
 
 def document(rules: str) -> dict[str, Any]:
@@ -124,13 +195,29 @@ def week_document(rules: str) -> dict[str, Any]:
     return {"rule_files": [rules], "evaluation_interval": "30m", "tests": [test]}
 
 
+def days_document(rules: str) -> dict[str, Any]:
+    tests = [_case(name, _labelled(DAYS_HEALTHY | series), firing, "30m", "3d") for name, series, firing in DAYS_CASES]
+    return {"rule_files": [rules], "evaluation_interval": "30m", "tests": tests}
+
+
 def _test(name: str, changes: Series, firing: list[str]) -> dict[str, Any]:
-    series = {f'{metric}{{job="zk",instance="{n}"}}': values for (metric, n), values in (HEALTHY | changes).items()}
-    series |= {f'{metric}{{job="other",instance="1"}}': values for metric, values in OTHER_JOB.items()}
+    series = _labelled(HEALTHY | changes) | _labelled(on_server(1, OTHER_JOB), "other")
+    return _case(name, series, firing, "1m", f"{LATE_MINUTES if name == LATE_CASE else MINUTES}m")
+
+
+def _labelled(series: Series, job: str = "zk") -> dict[str, str]:
+    labelled = {}
+    for (metric, server), values in series.items():
+        name, _, own_labels = metric.rstrip("}").partition("{")
+        labelled[f'{name}{{job="{job}",instance="{server}",{own_labels}}}'] = values
+    return labelled
+
+
+def _case(name: str, series: dict[str, str], firing: list[str], interval: str, end: str) -> dict[str, Any]:
     query = {
         "expr": 'group by (alertname, job) (ALERTS{alertstate="firing"})',
-        "eval_time": f"{LATE_MINUTES if name == LATE_CASE else MINUTES}m",
+        "eval_time": end,
         "exp_samples": [{"labels": f'{{alertname="Oxkeeper{alert}",job="zk"}}', "value": 1} for alert in firing],
     }
     inputs = [{"series": labels, "values": values} for labels, values in series.items()]
-    return {"name": name, "interval": "1m", "input_series": inputs, "promql_expr_test": [query]}
+    return {"name": name, "interval": interval, "input_series": inputs, "promql_expr_test": [query]}

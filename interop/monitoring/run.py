@@ -38,10 +38,13 @@ def check_rules(folder: pathlib.Path) -> str:
     cases.write_text(json.dumps(alert_cases.document(str(RULES))))
     week = folder / "week.json"
     week.write_text(json.dumps(alert_cases.week_document(str(RULES))))
-    for args in (["check", "config", str(FILES / "prometheus.yml")], ["test", "rules", str(cases), str(week)]):
+    days = folder / "days.json"
+    days.write_text(json.dumps(alert_cases.days_document(str(RULES))))
+    tests = ["test", "rules", str(cases), str(week), str(days)]
+    for args in (["check", "config", str(FILES / "prometheus.yml")], tests):
         done = subprocess.run([program("promtool"), *args], capture_output=True, text=True)
         expect(done.returncode == 0, done.stdout + done.stderr)
-    return f"{len(names)} alerts fire in their {len(alert_cases.CASES)} cases and in no other"
+    return f"{len(names)} alerts fire in their {len(alert_cases.CASES + alert_cases.DAYS_CASES)} cases and in no other"
 
 
 class Prometheus:
@@ -122,7 +125,7 @@ def check_alerts(servers: Ensemble, prometheus: Prometheus) -> str:
             return {alert["labels"]["alertname"] for alert in prometheus.get("alerts")["alerts"]}
 
         # A busy machine may well have a slow or nearly full disk.
-        of_machine = {"OxkeeperSlowDisk", "OxkeeperDiskNearlyFull"}
+        of_machine = {"OxkeeperSlowDisk", "OxkeeperSlowRequests", "OxkeeperDiskNearlyFull"}
         try:
             wait_until(lambda: active() - of_machine == set(names), f"the active alerts are {names}")
         except AssertionError:
@@ -137,7 +140,19 @@ def check_alerts(servers: Ensemble, prometheus: Prometheus) -> str:
     servers.start(leader)
     servers.start(followers[0])
     wait_for_alerts()
-    return "they follow the loss of a follower, of the quorum, and the recovery"
+
+    def raise_memory_limit(*ports: int) -> None:
+        for port in ports:
+            with open(servers.folder / str(port) / "zoo.cfg", "a") as config:
+                config.write("oxkeeper.memoryLimit=3g\n")
+            reload = [str(peers.ox_binary()), "settings", "reload", "--servers", f"127.0.0.1:{port}"]
+            subprocess.run(reload, check=True, stdout=subprocess.DEVNULL)
+
+    raise_memory_limit(leader)
+    wait_for_alerts("OxkeeperSettingsDiffer")
+    raise_memory_limit(*followers)
+    wait_for_alerts()
+    return "they follow the loss of a follower, of the quorum, the recovery, and a rolling change of a setting"
 
 
 def main() -> int:
