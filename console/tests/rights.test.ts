@@ -52,6 +52,7 @@ test("a user without rights sees and changes nothing protected, and is told why"
   await expect(page.getByRole("figure")).toHaveCount(5);
   await expect(card(page, "Events")).toContainText("This needs an administrator.");
   await expect(card(page, "Doctor's findings")).toContainText("This needs an administrator.");
+  await expect(card(page, "Settings")).toContainText("This needs an administrator.");
 
   await button(page, "Sign out").click();
   await signIn(page, ALICE);

@@ -98,6 +98,34 @@ export interface Finding {
   next: string | null;
 }
 
+export interface SettingDifference {
+  key: string;
+  /** By server id. An empty value is unset. */
+  values: Record<string, string>;
+  harm: string | null;
+}
+
+export interface PendingSetting {
+  server: number;
+  setting: {
+    key: string;
+    value: string;
+    origin: string;
+    state: "reload pending" | "restart pending";
+    pending?: string | null;
+  };
+}
+
+export interface SettingsComparison {
+  /** Those that have answered. */
+  servers: number[];
+  differences: SettingDifference[];
+  pending: PendingSetting[];
+  /** By server id. */
+  file_errors: Record<string, string>;
+  missing: string[];
+}
+
 export interface Diagnosis {
   findings: Finding[];
 

@@ -14,6 +14,7 @@ import { Members } from "./members";
 import { Period } from "./period";
 import { Picture } from "./picture";
 import { samples } from "./samples";
+import { Settings } from "./settings";
 import { TransferDialog } from "./transfer";
 
 const POLL_MS = 2000;
@@ -42,7 +43,8 @@ export function EnsembleView({ parameters }: { parameters: Parameters }) {
       {t.ensemble.transfer}
     </ActionButton>
   );
-  const doctor = <Doctor key="doctor" situation={members.map(isServing).join()} />;
+  const situation = members.map(isServing).join();
+  const doctor = <Doctor key="doctor" situation={situation} />;
   const closeDialog = () => {
     setTransferring(false);
     query.reload();
@@ -67,6 +69,7 @@ export function EnsembleView({ parameters }: { parameters: Parameters }) {
             {lacksLeader(ensemble) && doctor}
             <Period ensemble={ensemble} parameters={parameters} />
             {!lacksLeader(ensemble) && doctor}
+            <Settings situation={situation} />
           </>
         )}
       </Loaded>
