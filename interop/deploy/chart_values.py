@@ -130,7 +130,7 @@ def images() -> None:
     ]:
         assert Rendered("", BACKUP, "--set", flags).images() == {image}, flags
     pods = Rendered("{global: {imagePullSecrets: [a, {name: b}]}, image: {pullSecrets: [b, c]}}", BACKUP).pods()
-    assert [pod["imagePullSecrets"] for pod in pods] == [[{"name": name} for name in "abc"]] * 4
+    assert [pod["imagePullSecrets"] for pod in pods] == [[{"name": name} for name in "abc"]] * 5
 
 
 def storage_classes() -> None:
@@ -155,7 +155,7 @@ def assigned_user() -> None:
         ([api], IDS),
     ]:
         contexts = [pod["securityContext"] for pod in Rendered("", BACKUP, *flags).pods()]
-        assert [(IDS & it.keys(), it["runAsNonRoot"]) for it in contexts] == [(ids, True)] * 4, flags
+        assert [(IDS & it.keys(), it["runAsNonRoot"]) for it in contexts] == [(ids, True)] * 5, flags
 
 
 def backup_job() -> None:
