@@ -132,7 +132,7 @@ note() {
 
 # Names setup and network problems of this server on standard error; silent if there is none.
 diagnose() {
-  ZOOBINDIR="$ZOOBINDIR" ZOO_LOG_DIR="$ZOO_LOG_DIR" "$OXKEEPER" doctor --brief -- "$ZOOCFG" >&2
+  ZOOBINDIR="$ZOOBINDIR" ZOO_LOG_DIR="$ZOO_LOG_DIR" "$OXKEEPER" doctor --brief "$@" -- "$ZOOCFG" >&2
 }
 
 # True for a process of any user; false for one that has exited but was not reaped.
@@ -402,8 +402,6 @@ last_error() {
 status() {
   local isSSL=false answer mode="" problems tlsDir securePort
   securePort="$(config_get secureClientPort)"
-  problems="$(diagnose 2>&1)"
-  [ -z "$problems" ] || printf '%s\n' "$problems" >&2
   clientPortAddress="$(config_get clientPortAddress)"
   clientPortAddress="${clientPortAddress:-localhost}"
   clientPort="$(config_get clientPort)"
@@ -414,6 +412,7 @@ status() {
     echo "Client port not found. Looking for secureClientPort in the static config."
     clientPort="$securePort"
     if [ -z "$clientPort" ]; then
+      diagnose
       echo "Unable to find either secure or unsecure client port in any configs. Terminating."
       exit 1
     fi
@@ -424,10 +423,13 @@ status() {
     # In the other modes, clientPort also accepts plain text.
     [[ "$(config_get oxkeeper.tls.mode)" =~ ^[AaPp] ]] || isSSL=true
   fi
-  echo "Client port found: $clientPort. Client address: $clientPortAddress. Client SSL: $isSSL."
   # The last word is given for TLS only.
   answer="$("$OXKEEPER" 4lw "$clientPortAddress" "$clientPort" srvr ${isSSL/false/} 2>&1)" &&
     mode="$(printf '%s\n' "$answer" | grep Mode)"
+  # A liveness probe of a serving member must not depend on DNS or on the other members.
+  problems="$(diagnose ${mode:+--serving} 2>&1)"
+  [ -z "$problems" ] || printf '%s\n' "$problems" >&2
+  echo "Client port found: $clientPort. Client address: $clientPortAddress. Client SSL: $isSSL."
   if [ -z "$mode" ]; then
     # After a TLS error the server may well be running.
     [[ "$answer" != *TLS* && "$answer" != *[Cc]ertificate* ]] || note "${answer#oxkeeper 4lw: }"

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 use tempfile::TempDir;
 use testkit::client::{Client, Hello};
+use testkit::poll::eventually;
 use testkit::process::{four_letter_word, free_port, loopback};
 
 use crate::cluster::{Cluster, SUPER, SUPER_DIGEST};
@@ -127,6 +128,23 @@ fn a_full_memory_limit_is_raised_without_a_disconnect() {
 }
 
 #[test]
+fn a_reload_begins_to_purge() {
+    let single = Single::start("snapCount=10");
+    let snapshots = || {
+        let files = fs::read_dir(single.folder.path().join("data/version-2")).unwrap().flatten();
+        files.filter(|file| file.file_name().to_string_lossy().starts_with("snapshot.")).count()
+    };
+    let mut client = single.client().unwrap();
+    eventually(|| {
+        (0..20).for_each(|_| drop(client.create("/node-", b"", 2).unwrap()));
+        snapshots() > 6
+    });
+    single.add("autopurge.purgeInterval=1s\nautopurge.snapRetainCount=4");
+    single.reload();
+    eventually(|| snapshots() == 4);
+}
+
+#[test]
 fn a_reload_of_the_tls_mode_ends_plain_text_and_allows_it_again() {
     let folder = tempfile::tempdir().unwrap();
     let certificates = folder.path().join("certs");
@@ -168,6 +186,12 @@ fn members_are_compared_and_reloaded_through_one_of_them() {
     let (code, out, err) = run(&["diff"]);
     assert!(code == 0 && out.contains("No running value differs"), "{out}{err}");
 
+    let checksum = |id| {
+        let page = cluster.http(id, "GET /metrics", "");
+        page.lines().find(|line| line.starts_with("settings_checksum ")).unwrap().to_owned()
+    };
+    assert_eq!(checksum(1), checksum(2));
+
     append(&file(2), "maxCnxns=900");
     let (code, out, _) = run(&["diff"]);
     assert!(code == 0 && out.contains("server 2: reload pending: maxCnxns=900"), "{out}");
@@ -176,6 +200,7 @@ fn members_are_compared_and_reloaded_through_one_of_them() {
     let (code, out, err) = run(&["diff"]);
     assert!(code == 1 && out.contains("300m") && out.contains("900"), "{out}");
     assert!(err.contains("should not differ in oxkeeper.memoryLimit\n"), "{err}");
+    assert!(checksum(1) != checksum(2) && checksum(1) == checksum(3));
 
     append(&file(3), &cluster.line(1).replacen("127.0.0.1", "127.0.0.9", 1));
     assert!(run(&["diff"]).1.contains("server 3: restart pending: server.1=127.0.0.9"));

@@ -1,6 +1,6 @@
 //! `oxkeeper status`
 
-use admin_types::members::{List, Role};
+use admin_types::members::{List, Member, Role};
 use command_line::survey::{has_quorum, is_serving};
 use command_line::{Failure, FailureKind, Outcome, Output, TargetArgs};
 use serde_json::json;
@@ -69,7 +69,9 @@ impl Args {
 fn may_fail(list: &List) -> Option<usize> {
     let voters = list.members.iter().filter(|member| member.voter);
     let all = voters.clone().count();
-    let up = voters.filter(|member| member.is_up()).count();
-    let is_known = list.members.iter().all(|member| !member.voter || member.role != Role::Unknown);
+    let up = voters.clone().filter(|member| member.is_up()).count();
+    // The others may still hear a member that has just frozen.
+    let is_unknown = |it: &Member| it.role == Role::Unknown || it.is_up() && it.problem.is_some();
+    let is_known = !voters.clone().any(is_unknown);
     (is_known && !list.has_special_quorum).then(|| up.saturating_sub(all / 2 + 1))
 }

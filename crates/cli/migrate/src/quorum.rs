@@ -1,14 +1,12 @@
 //! Whether the other servers keep a quorum while this one is down.
 
-use std::collections::BTreeSet;
-
-use admin_types::members::Role;
+use admin_types::members::{Member as Found, Role};
 use client::Server;
-use command_line::{Failure, parse_servers};
+use command_line::{ClientPort, Failure, parse_servers};
 use config::{Config, Member, ServerId, SystemProperties};
 use futures_util::future::join_all;
 use membership::Configuration;
-use ops::survey::server_id_of;
+use ops::survey::{self, Answers, DEADLINE_IF_HEARD, ServerState, at_once, server_id_of};
 
 use crate::process::Process;
 use crate::site::Site;
@@ -33,13 +31,23 @@ pub(crate) async fn ask_others(site: &Site, config: &Config) -> Result<Others, F
     if !site.target.is_default() && site.target.has_servers() {
         servers.extend(parse_servers(site.target.name())?);
     }
-    let serving: BTreeSet<_> =
-        join_all(servers.iter().map(|server| serving_id(site, config, server)))
-            .await
-            .into_iter()
-            .flatten()
-            .collect();
-    let is_up = |id: ServerId| Some(id) != me && serving.contains(&(id.0 & 0xff));
+    let asks = servers.iter().map(|server| serving_voter(site, config, server));
+    let deadline = |found: &[Option<Option<_>>]| {
+        found.iter().flatten().any(Option::is_some).then_some(DEADLINE_IF_HEARD)
+    };
+    let serving = at_once(asks.collect(), deadline).await.into_iter().flatten().flatten();
+    let identified = serving.map(async |(port, state)| {
+        let low_byte = match state.id() {
+            Some(id) => id & 0xff,
+            None => id_by_session(site, &port).await?,
+        };
+        let voter = others.iter().find(|voter| voter.id.0 & 0xff == low_byte)?;
+        Some((voter.id.0, Ok(state)))
+    });
+    let answers: Answers = join_all(identified).await.into_iter().flatten().collect();
+    let found = survey::list(list, &answers);
+    let is_up =
+        |id: ServerId| answers.contains_key(&id.0) && found.member(id.0).is_some_and(Found::is_up);
     let rules =
         Configuration::new(list.clone()).map_err(|error| Failure::invalid(error.to_string()))?;
     let down: Vec<_> =
@@ -74,21 +82,29 @@ fn client_addresses(member: &Member, config: &Config) -> Vec<Server> {
     member.addresses.iter().filter_map(server).collect()
 }
 
-/// The low byte of the id of a voter that serves there. Java tells it only in its session ids.
-async fn serving_id(site: &Site, config: &Config, server: &Server) -> Option<i64> {
+/// The state of a voter that serves there, and how it was reached.
+async fn serving_voter(
+    site: &Site,
+    config: &Config,
+    server: &Server,
+) -> Option<(ClientPort, ServerState)> {
     for is_secure in [false, true]
         .into_iter()
         .filter(|is_secure| !is_secure || config.listeners.secure.is_some())
     {
         let port = site.port(server, is_secure, config).ok()?;
-        let Ok(state) = port.ask_state(server).await else { continue };
-        if !matches!(state.role, Role::Leader | Role::Follower) {
-            return None;
-        }
-        let connection = port.open(command_line::Output { is_quiet: true, ..site.output }).ok()?;
-        let id = connection.run_once(async |client| Ok(server_id_of(client))).await;
-        // A server that requires a login may end the session at once, but has given its id.
-        return id.unwrap_or_else(|_| server_id_of(&connection.source.client()));
+        let asked = &port;
+        let ask = |word: String| async move { asked.ask(server, &word).await };
+        let Ok(state) = survey::state_of(ask).await else { continue };
+        return matches!(state.role, Role::Leader | Role::Follower).then_some((port, state));
     }
     None
+}
+
+/// The low byte of a server's id. Java tells it only in its session ids.
+async fn id_by_session(site: &Site, port: &ClientPort) -> Option<i64> {
+    let connection = port.open(command_line::Output { is_quiet: true, ..site.output }).ok()?;
+    let id = connection.run_once(async |client| Ok(server_id_of(client))).await;
+    // A server that requires a login may end the session at once, but has given its id.
+    id.unwrap_or_else(|_| server_id_of(&connection.source.client()))
 }

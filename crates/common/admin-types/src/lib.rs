@@ -1,8 +1,9 @@
 //! The formats that servers share with commands: the stored [`limits`]; the [`report`] of a server's
-//! load, [`slow`] requests or [`events`], with its [`query`]; the [`members`] of an ensemble and their [`settings`]; the
-//! [`txn_header`] of a backup; and the [`token`] that makes an administrator.
+//! load, [`slow`] requests or [`events`], with its [`query`]; the [`members`] of an ensemble and their [`settings`]; what they
+//! tell for an [`examination`]; the [`txn_header`] of a backup; and the [`token`] that makes an administrator.
 
 pub mod events;
+pub mod examination;
 pub mod limits;
 pub mod members;
 pub mod query;

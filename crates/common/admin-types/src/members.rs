@@ -164,7 +164,7 @@ impl List {
 impl Member {
     /// Whether it takes part in the ensemble, and nothing is known against its health.
     pub fn is_up(&self) -> bool {
-        self.role.has_leader() && self.health != Health::Unhealthy
+        self.role.has_leader() && self.health != Health::Unhealthy && !self.is_silent
     }
 
     pub fn is_healthy(&self) -> bool {

@@ -9,6 +9,9 @@ pub const ROUTE: &str = "/settings";
 /// The route that applies the server's file, and returns [`Reloaded`].
 pub const RELOAD_ROUTE: &str = "/settings/reload";
 
+/// The route that returns a [`Comparison`].
+pub const DIFF_ROUTE: &str = "/settings/diff";
+
 /// What one server runs with.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Report {
@@ -61,6 +64,34 @@ pub struct Reloaded {
     pub needs_restart: Vec<Setting>,
     /// What a start with this file would warn of, and the last start did not.
     pub warnings: Vec<String>,
+}
+
+/// How the members differ from each other and from their files.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Comparison {
+    /// The members that were compared.
+    pub servers: Vec<i64>,
+    pub differences: Vec<Difference>,
+    pub pending: Vec<Pending>,
+    pub file_errors: BTreeMap<i64, String>,
+    /// The other members, each with the cause.
+    pub missing: Vec<String>,
+}
+
+/// A setting with its running value on each member.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Difference {
+    pub key: String,
+    pub values: BTreeMap<i64, String>,
+    /// What the difference does, unless it is harmless.
+    pub harm: Option<String>,
+}
+
+/// A change in the file of a member that is not in force yet.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Pending {
+    pub server: i64,
+    pub setting: Setting,
 }
 
 /// The settings that differ, each with its value on each server. `values` has server, key and value.

@@ -32,7 +32,7 @@ impl Report {
         let mut looked_at: Vec<String> = Vec::new();
         looked_at.extend(evidence.configs.iter().map(|config| config.path.display().to_string()));
         looked_at.extend(evidence.data.iter().map(|data| data.dirs.data_dir.display().to_string()));
-        looked_at.extend(evidence.servers.iter().map(|server| server.address()));
+        looked_at.extend(evidence.servers.iter().map(described));
         let mut not_seen: Vec<String> = evidence.missed.clone();
         let reported = evidence.only_reported();
         looked_at.extend(reported.iter().map(|member| {
@@ -59,6 +59,7 @@ impl Report {
         // That no server answers is a finding of its own.
         if evidence.servers.iter().any(Server::is_zookeeper) {
             not_seen.extend(evidence.unchecked_certificates.clone());
+            not_seen.extend(skipped(evidence));
         }
         Report { looked_at, not_seen, findings: checks::run_all(evidence), is_incomplete: false }
     }
@@ -88,6 +89,33 @@ impl Report {
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).unwrap_or_default()
     }
+}
+
+fn described(server: &Server) -> String {
+    match (server.id().filter(|_| server.is_relayed), &server.aliases[..]) {
+        (Some(id), _) => format!("server {id} ({})", server.mode().unwrap_or("looking")),
+        (None, []) => server.address(),
+        (None, aliases) => format!("{} (also at {})", server.address(), aliases.join(", ")),
+    }
+}
+
+/// The checks of running servers that had nothing to go by.
+fn skipped(evidence: &Evidence) -> Vec<String> {
+    const LOGIN: &str = "Oxkeeper tells an administrator (--auth)";
+    let mut skipped = Vec::new();
+    if evidence.protection().is_none_or(|protection| protection.is_root_open.is_none()) {
+        skipped.push(format!("whether / is open; {LOGIN}"));
+    }
+    let unknown = evidence.unknown_settings().into_iter();
+    let causes = unknown.map(|(name, cause)| (name, cause.unwrap_or(LOGIN).to_owned()));
+    for (names, cause) in ops::grouped(causes) {
+        skipped.push(format!("the settings of {names}; {}", ops::escape_controls(&cause)));
+    }
+    if evidence.data.is_empty() {
+        let what = "the files, the disks and the large nodes";
+        skipped.push(format!("{what}; run `oxkeeper doctor` on each server's host"));
+    }
+    skipped
 }
 
 impl fmt::Display for Report {

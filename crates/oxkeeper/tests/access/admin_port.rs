@@ -35,7 +35,8 @@ const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /a
     POST /api/access, GET /api/access/explain, GET /api/access/refusals, GET /api/events, \
     GET /api/slow, PUT /api/slow, PUT /slow_threshold, GET /access_status, \
     GET /log_level, POST /console_link, GET /commands/snapshot, POST /commands/restore, \
-    POST /commands/shed_connections, GET /settings, POST /settings/reload";
+    POST /commands/shed_connections, GET /settings, POST /settings/reload, \
+    GET /settings/diff, GET /api/settings, GET /examination";
 
 #[derive(Clone, Copy)]
 enum Audience {

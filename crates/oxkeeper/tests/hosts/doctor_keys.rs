@@ -44,7 +44,12 @@ fn a_pipe_of_the_client_is_read_once() {
          printf 'dataDir=other\\nclientPort=2281\\n' > secure.cfg
          doctor data; doctor --brief secure.cfg; doctor 127.0.0.1:2281"
     ));
-    assert!(output.contains("2281.\nHealthy") && !output.contains("be queried"), "{output}");
+    assert!(
+        output.contains("2281.\nNot checked: the ")
+            && output.contains("\nHealthy")
+            && !output.contains("be queried"),
+        "{output}"
+    );
 }
 
 #[test]
@@ -99,7 +104,12 @@ fn a_pipe_of_an_option_is_read_once() {
         "{DOCTOR}; doctor --cacert pipe.pem --brief zoo.cfg
          doctor --cacert pipe.pem --servers localhost:2281 --bundle help.tar.gz"
     ));
-    assert!(output.contains("2281.\nHealthy") && !output.contains("be queried"), "{output}");
+    assert!(
+        output.contains("2281.\nNot checked: the ")
+            && output.contains("\nHealthy")
+            && !output.contains("be queried"),
+        "{output}"
+    );
     assert!(output.contains("events: they need a second reading of a named pipe"), "{output}");
 }
 
@@ -109,7 +119,7 @@ fn a_client_configuration_in_a_pipe_is_read_once() {
     let trust = format!("zookeeper.ssl.trustStore.location={}", keys.text("ca.pem"));
     host.run(&format!("printf '%s\\n' zookeeper.client.secure=true {trust} > client.properties"));
     for (command, expected) in [
-        ("doctor --bundle help.tar.gz", "2281.\nHealthy"),
+        ("doctor --bundle help.tar.gz", "host.\nHealthy"),
         ("timeout 120 ./oxkeeper status", "standalone"),
         ("timeout 120 ./oxkeeper ls /", "zookeeper"),
     ] {
@@ -140,14 +150,24 @@ fn the_variables_name_the_keys_for_an_address_unless_the_flags_do() {
     ] {
         let output =
             host.run(&format!("{DOCTOR}; {variables} doctor localhost:2281 --bundle help.tar.gz"));
-        assert!(output.contains("2281.\nHealthy") && !output.contains("be queried"), "{output}");
+        assert!(
+            output.contains("2281.\nNot checked: the ")
+                && output.contains("\nHealthy")
+                && !output.contains("be queried"),
+            "{output}"
+        );
         assert!(!output.contains("in the bundle's events"), "{variables}: {output}");
         host.run("rm help.tar.gz");
     }
     let output = host.run(&format!(
         "{DOCTOR}; OXKEEPER_CACERT=zoo.cfg CLIENT_JVMFLAGS={TRUST}={authority} doctor localhost:2281"
     ));
-    assert!(output.contains("2281.\nHealthy") && !output.contains("be queried"), "{output}");
+    assert!(
+        output.contains("2281.\nNot checked: the ")
+            && output.contains("\nHealthy")
+            && !output.contains("be queried"),
+        "{output}"
+    );
 }
 
 #[test]

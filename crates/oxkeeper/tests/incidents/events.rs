@@ -31,8 +31,9 @@ fn the_timeline_tells_what_happened_also_without_a_quorum() {
     cluster.launch(third, 3);
     cluster.settle(old);
     let events = cluster.rows(old, "events --type start,member_lost,member_back", "events");
-    let latest = Vec::from_iter(events[events.len() - 3..].iter().map(|it| &it["type"]));
-    assert_eq!(latest, ["member_lost", "start", "member_back"]);
+    let latest = Vec::from_iter(events[events.len() - 4..].iter().map(|it| &it["type"]));
+    // The first of the two tells of the crash.
+    assert_eq!(latest, ["member_lost", "start", "start", "member_back"]);
     assert_eq!(cluster.administer(old, "events --until 1h"), "No events.\n");
 
     cluster.try_command(old, &format!("doctor --bundle help.tar.gz {SUPER}"));
@@ -113,7 +114,7 @@ fn events_survive_a_crash() {
 }
 
 #[test]
-fn only_a_clean_stop_is_an_event() {
+fn a_crash_and_a_clean_stop_are_told_apart() {
     let mut cluster = Cluster::start_with(false, SETTINGS);
     for (signal, count) in [(Signal::KILL, 0), (Signal::TERM, 1)] {
         cluster.stop(1, signal);
@@ -121,5 +122,6 @@ fn only_a_clean_stop_is_an_event() {
         cluster.settle(1);
         let text = cluster.administer(1, "events");
         assert_eq!(text.matches("role: Stopped on request").count(), count, "{text}");
+        assert_eq!(text.matches("it has crashed").count(), 1, "{text}");
     }
 }

@@ -22,7 +22,7 @@ impl Cluster {
     }
 
     #[track_caller]
-    fn administer(&self, via: usize, line: &str) -> String {
+    pub(crate) fn administer(&self, via: usize, line: &str) -> String {
         let (code, out, err) = self.try_command(via, &format!("{line} {SUPER}"));
         assert_eq!(code, 0, "{line}: {out}{err}");
         out

@@ -34,6 +34,7 @@ fn leadership_moves_on_request_and_on_sigterm() {
     resumed.create("/moved", b"", 0).unwrap();
     let (code, _, err) = cluster.member(old, &["transfer-leader", "9"]);
     assert!(code == 1 && err.contains("server 9 cannot take over: it is not a voter"), "{err}");
+    assert!(cluster.administer(old, "events").contains("No leader transfer: server 9 cannot"));
 
     let (code, out, _) = cluster.member(1, &["add", "4", "zk4"]);
     assert!(code == 1 && out.contains("server.4=zk4:2888:3888:participant;2181"), "{out}");

@@ -278,13 +278,19 @@ fn firewall(action: &str, ports: &str, check: &str) {
     start_all(&hosts[..2]);
     let cure = ["firewall", "open TCP port", ports.trim_start_matches("2181, ")];
     assert_line(&hosts[2].start(), &cure);
-    assert_explained(&hosts[0], check, &cure);
     if ports == "2181" {
+        // It serves, so `status` asks no other member.
+        hosts[0].eventually(&cure, || hosts[0].out_file());
+        hosts[0].eventually(&cure, || hosts[0].doctor(check));
+        hosts[0].wait_until_serving();
+        assert!(!hosts[0].status().notes().contains("firewall"));
         // The shell is still connecting when it says so.
         hosts[0].user("sleep 600 2>&- | zkCli.sh -server zk2:2181 > shell 2>&1 &");
         let notice = ["Cannot connect to zk2:2181", "firewall"];
         hosts[0].eventually(&notice, || hosts[0].run("cat shell").stdout);
         hosts[0].follow_advice("nobody", check, false);
+    } else {
+        assert_explained(&hosts[0], check, &cure);
     }
     hosts.iter().for_each(|host| drop(host.root("nft flush ruleset")));
     hosts[0].wait_until_healthy();

@@ -13,12 +13,13 @@
 //! | `/ports` | `diagnostics::ports`: the other ports of this server |
 //! | `/metrics` | `diagnostics::metrics`: the page for Prometheus; with its provider also on a port of its own |
 //! | `/load`, `/slow_threshold` | `diagnostics::load`: the busiest clients, slow requests and events |
+//! | `/examination` | `diagnostics::examination`: what all members tell `oxkeeper doctor` |
 //! | `/changes` | `changes`: the change feed |
 //! | `/log_level` | `diagnostics::log_level`: GET, or PUT to change it |
 //! | `/members/...` | `members`: the server list, leader transfer, reconfiguration |
 //! | `/servers/ID/...` | `members::forward`: a route of another member |
 //! | `/sessions/...` | `sessions`: lists sessions, and closes one |
-//! | `/settings/...` | `settings`: the running settings, and their reload |
+//! | `/settings/...` | `settings`: the running settings, their differences, and their reload |
 //! | any, on the port of `-javaagent` | `jmx`: the page of the JMX exporter |
 //! | `/backup/...` | `backup`: snapshots and transactions for `oxkeeper backup` and `undelete` |
 //! | `/console_link`, `/console/sign-in` | `console::sign_in`: a link for a browser, and its use |

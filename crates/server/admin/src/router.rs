@@ -16,7 +16,9 @@ use super::authorization::routes::Requirement::{self, Authenticated, Client, Pub
 use super::authorization::routes::{Declaration, Routes};
 use super::commands::{self, dispatch};
 use super::context::Admin;
-use super::diagnostics::{access_status, health, load, log_level, metrics, ports, top_paths};
+use super::diagnostics::{
+    access_status, examination, health, load, log_level, metrics, ports, top_paths,
+};
 use super::jmx::Exporter;
 use super::{api, backup, changes, console, members, sessions, settings};
 
@@ -74,6 +76,16 @@ fn routes_without_console() -> Routes<Arc<Admin>> {
             &format!("POST {}", admin_types::settings::RELOAD_ROUTE),
             operate("reloadSettings"),
             settings::reload,
+        )
+        .route(
+            &format!("GET {}", admin_types::settings::DIFF_ROUTE),
+            observe("settings"),
+            settings::diff,
+        )
+        .route(
+            &format!("GET {}", admin_types::examination::ROUTE),
+            observe("doctor"),
+            examination::get,
         )
         .route("GET /top_paths", observe("topPaths"), top_paths::top)
         .route("GET /changes", Client, changes::get)

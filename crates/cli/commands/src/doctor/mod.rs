@@ -1,6 +1,7 @@
 //! `oxkeeper doctor`: the options and the output around the crate `diagnosis`.
 
 mod named;
+mod reported;
 mod timeline;
 
 use std::fmt::Display;
@@ -53,6 +54,9 @@ pub struct Args {
     /// Print the setup and network problems of one server, one per line; data files are not read
     #[arg(long, conflicts_with_all = ["json", "fix", "bundle", "only"])]
     brief: bool,
+    /// With --brief: the server serves, so look up no name and ask no other member
+    #[arg(long, requires = "brief")]
+    serving: bool,
     /// Set a key in the configuration, after a backup
     #[arg(long, value_name = "KEY=VALUE", value_parser = assignment, conflicts_with_all = EDITS_EXCLUDE)]
     set: Vec<(String, String)>,
@@ -154,9 +158,8 @@ fn change(args: &Args, config: &Path) -> io::Result<u8> {
     Ok(0)
 }
 
-fn brief(config: &Path) -> u8 {
-    let problems =
-        Diagnosis::new(config, &SystemProperties::from_process([]), Scope::Script).problems;
+fn brief(config: &Path, scope: Scope) -> u8 {
+    let problems = Diagnosis::new(config, &SystemProperties::from_process([]), scope).problems;
     problems.iter().for_each(|problem| print_line(format_args!("oxkeeper: {}", problem.summary())));
     u8::from(!problems.is_empty())
 }
@@ -208,7 +211,8 @@ fn examine(args: &Args) -> io::Result<u8> {
         targets.push(Target::usual());
     }
     if args.brief {
-        return only_config(&targets).map(brief);
+        let scope = if args.serving { Scope::Serving } else { Scope::Script };
+        return Ok(brief(only_config(&targets)?, scope));
     }
     if args.is_edit() {
         return change(args, only_config(&targets)?);
@@ -221,7 +225,11 @@ fn examine(args: &Args) -> io::Result<u8> {
     let admin_port = args.admin_port.or(named.admin_port).unwrap_or(ADMIN_PORT);
     let request = Request { targets, admin_port, time, system: "/".into() };
     let until = Instant::now() + time;
-    let mut evidence = Evidence::gather_with(&request, named.tls, named.members)?;
+    let mut evidence = Evidence::gather_with(&request, named.tls)?;
+    let login = named.login.map_or_else(resolve, Ok);
+    if let Ok(login) = &login {
+        evidence.add_reported(reported::ask(login, &evidence.servers, time / 2));
+    }
     evidence.ask_protection(&request, until);
     let mut report = match &args.only {
         Some(name) => Report::of_check(&evidence, name),
@@ -234,7 +242,6 @@ fn examine(args: &Args) -> io::Result<u8> {
         return Err(io::Error::other(format!("cannot write to standard output: {error}")));
     }
     if let Some(path) = &args.bundle {
-        let login = named.login.map_or_else(resolve, Ok);
         let events = timeline::text(login, &evidence.servers, args.output());
         bundle::write(path, &evidence, &report, &events)?;
         eprintln!("{} is written; review it before you share it", path.display());

@@ -4,10 +4,8 @@ use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use admin_types::members::List;
 use command_line::{Failure, Output, block_on, parse_servers};
 use diagnosis::Target;
-use ops::admin_port::is_client_port;
 use tls::rustls::ClientConfig;
 use tokio::time::timeout;
 
@@ -16,9 +14,7 @@ pub(crate) struct NamedServers {
     pub targets: Vec<Target>,
     pub admin_port: Option<u16>,
     pub tls: Option<Arc<ClientConfig>>,
-    /// The ensemble as the named server sees it, if the login is an administrator's.
-    pub members: List,
-    /// Kept for the bundle: its password file may be a pipe.
+    /// Kept for later questions: its password file may be a pipe.
     pub login: Option<command_line::Target>,
 }
 
@@ -56,14 +52,10 @@ impl NamedServers {
             } else {
                 parse_servers(&target.client_port(output).await?.servers)?
             };
-            let (learned, members) = if has_pipe {
-                (None, List::default())
+            let learned = if has_pipe {
+                None
             } else {
-                let (admin, members) = tokio::join!(
-                    timeout(limit, target.admin_port()),
-                    timeout(limit, members(&target))
-                );
-                (admin.ok().and_then(Result::ok), members.ok().flatten().unwrap_or_default())
+                timeout(limit, target.admin_port()).await.ok().and_then(Result::ok)
             };
             let learned = learned.and_then(|admin| admin.urls()[0].port_or_known_default());
             // On this machine the usual port may be another server's. Nothing listens on port 0.
@@ -72,15 +64,9 @@ impl NamedServers {
             let targets = servers
                 .into_iter()
                 .map(|server| Target::Server { host: server.host, port: server.port });
-            Ok(NamedServers { targets: targets.collect(), admin_port, members, ..keys })
+            Ok(NamedServers { targets: targets.collect(), admin_port, ..keys })
         })
     }
-}
-
-async fn members(target: &command_line::Target) -> Option<List> {
-    let client = target.admin().await.ok().filter(|client| is_client_port(&client.urls()[0]))?;
-    let list: List = client.get_json("/members", &[]).await.ok()?;
-    (!list.standalone).then_some(list)
 }
 
 fn load_tls(

@@ -6,8 +6,8 @@ use command_line::{Failure, Outcome, Output};
 use serde_json::json;
 
 use super::ensemble::Ensemble;
-use super::instructions;
 use super::new_server::NewServer;
+use super::{instructions, manual_plan};
 
 /// A server that is at most this many transactions behind has caught up.
 const LAG_MAX: u64 = 1000;
@@ -41,7 +41,7 @@ impl Change {
             new.check_role(&list)?;
         }
         if !list.reconfig_enabled && self.next(&list, false)? != Step::Done {
-            let steps = instructions::manual_steps(self, &list);
+            let steps = manual_plan::steps(self, &list, &ensemble.address);
             let numbered: Vec<_> =
                 (1..).zip(&steps).map(|(at, step)| format!("{at}. {step}")).collect();
             // The failure must be reported even if nobody reads the steps.
@@ -99,8 +99,9 @@ impl Change {
                     if let Some(new) =
                         new.filter(|new| is_absent(new) && std::mem::take(&mut explains_start))
                     {
+                        let settings = ensemble.settings().await;
                         // A closed pipe must not end the change halfway.
-                        let _ = instructions::print_start(new, &list, output);
+                        let _ = instructions::print_start(new, &list, settings, output);
                     }
                     ensemble.wait(&progress).await?;
                 }

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use admin_types::members::{List, Member};
+use admin_types::settings;
 use command_line::{Failure, Output, Target, exit_code};
 use ops::admin_port::{self, AdminClient, Error, Method, Url};
 use serde_json::Value;
@@ -15,6 +16,8 @@ const RETRY_MAX: Duration = Duration::from_secs(20);
 pub(super) struct Ensemble {
     /// For plans.
     pub name: String,
+    /// The option that names it in a printed command.
+    pub address: String,
     client: AdminClient,
     /// In the order in which they are asked.
     servers: Vec<Url>,
@@ -28,7 +31,12 @@ impl Ensemble {
         let servers = client.urls().to_vec();
         let name = servers.iter().map(Url::authority).collect::<Vec<_>>().join(",");
         let waiting = Waiting::new(timeout, output);
-        Ok(Ensemble { name, client, servers, waiting, failing_since: None })
+        let address = if target.has_servers() {
+            format!("--servers {}", target.name())
+        } else {
+            format!("--admin {}", target.name())
+        };
+        Ok(Ensemble { name, address, client, servers, waiting, failing_since: None })
     }
 
     pub async fn list(&self) -> Result<List, Failure> {
@@ -40,6 +48,13 @@ impl Ensemble {
             }
         }
         Err(last)
+    }
+
+    /// The running settings of the server that is asked first. `None` if it does not tell them.
+    pub async fn settings(&self) -> Option<settings::Report> {
+        let server = self.servers.first()?;
+        let request = self.client.request(Method::GET, server, settings::ROUTE).timeout(RETRY_MAX);
+        admin_port::json(AdminClient::send(server, request).await.ok()?).await.ok()
     }
 
     /// Asks all servers. The serving one with the newest list is asked first from then on.

@@ -1,34 +1,68 @@
-//! The steps of a change of members that are left to the operator.
+//! Tells the operator how to start a new server with the settings of the others.
 
 use admin_types::members::List;
+use admin_types::settings::{Report, Setting};
 use command_line::{Failure, Output, escape_controls};
+use config::{keys, secrets};
 
-use super::change::{Change, join};
 use super::new_server::NewServer;
 
+/// The printed file has its own values for these.
+const OWN_KEYS: [&str; 7] = [
+    "dataDir",
+    "clientPort",
+    "tickTime",
+    "initLimit",
+    "syncLimit",
+    "reconfigEnabled",
+    "standaloneEnabled",
+];
+
 /// Prints the configuration of a server that is listed as an observer and does not run yet.
-pub(super) fn print_start(new: &NewServer, list: &List, output: Output) -> Result<(), Failure> {
+/// `running` has the settings of a member, if it tells them.
+pub(super) fn print_start(
+    new: &NewServer,
+    list: &List,
+    running: Option<Report>,
+    output: Output,
+) -> Result<(), Failure> {
     let line = |id, address: &str| escape_controls(&format!("server.{id}={address}"));
     let servers =
         list.members.iter().filter_map(|member| Some(line(member.id, member.address.as_ref()?)));
     let servers: Vec<String> = servers.collect();
-    let settings = [
+    let mut settings = vec![
         format!("tickTime={}", list.tick_time),
         format!("initLimit={}", list.init_limit),
         format!("syncLimit={}", list.sync_limit),
         "reconfigEnabled=true".to_owned(),
         "standaloneEnabled=false".to_owned(),
     ];
+    let remaining = match running {
+        Some(report) => {
+            let (printed, named): (Vec<_>, Vec<_>) =
+                report.settings.iter().filter(|it| is_set(it)).partition(|it| is_portable(it));
+            settings.extend(printed.iter().map(|it| format!("{}={}", it.key, it.value)));
+            let keys = Vec::from_iter(named.iter().map(|it| escape_controls(&it.key))).join(", ");
+            (!keys.is_empty()).then(|| {
+                format!(
+                    "\nAlso copy the remaining settings of a member, which are secrets, flags, files \
+                     or ports:\n{keys}\n"
+                )
+            })
+        }
+        None => Some("\nAlso copy all other settings and -D flags of a member.\n".to_owned()),
+    };
     let id = new.id;
     let text = format!(
         "Server {id} is listed as an observer. Start it with {id} in <dataDir>/myid, \
-         the security\nsettings of the others, and this zoo.cfg:\n\n  dataDir=/var/lib/zookeeper\n  \
+         and this zoo.cfg:\n\n  dataDir=/var/lib/zookeeper\n  \
          {}\n  {}\n\nor, in a container:\n\n  ZOO_MY_ID={id} ZOO_SERVERS='{}' ZOO_CFG_EXTRA='{}' \
-         oxkeeper server --from-env\n",
+         oxkeeper server --from-env\n{}",
         settings.join("\n  "),
         servers.join("\n  "),
         servers.join(" "),
         settings.join(" "),
+        remaining.unwrap_or_default(),
     );
     // Standard output is one JSON document.
     if output.is_json {
@@ -39,39 +73,23 @@ pub(super) fn print_start(new: &NewServer, list: &List, output: Output) -> Resul
     Ok(())
 }
 
-/// A rolling restart may change the voters by one server only, so that the old and the new quorums
-/// overlap.
-pub(super) fn manual_steps(change: &Change, list: &List) -> Vec<String> {
-    let restart = |gone: Option<i64>, new: Option<i64>| {
-        let mut ids: Vec<i64> = list.members.iter().map(|member| member.id).chain(new).collect();
-        ids.retain(|id| Some(*id) != gone);
-        ids.sort_by_key(|id| Some(*id) == list.leader);
-        format!(
-            "Restart the servers {} in this order. After each, wait until `oxkeeper member list` \
-             shows it in sync",
-            join(ids.iter())
-        )
+/// Whether an operator has chosen it for all members.
+fn is_set(setting: &Setting) -> bool {
+    let key = setting.key.as_str();
+    !["default", "built in"].contains(&&*setting.origin)
+        && !OWN_KEYS.contains(&key)
+        && !key.starts_with("server.")
+}
+
+/// Whether its line can be printed, and means the same in `zoo.cfg` and in a variable on another host.
+fn is_portable(Setting { key, value, .. }: &Setting) -> bool {
+    let is_plain = |text: &str| {
+        text.chars().all(|c| c.is_ascii_alphanumeric() || ".,:_-+/@%=".contains(c)) || text == "*"
     };
-    let is_down = |id: &i64| list.member(*id).is_some_and(|member| !member.is_up());
-    let stop = |id| format!("Stop server {id}, and keep it from starting again");
-    let new_id = change.joining.as_ref().map(|new| new.id);
-    let reused_id = change.leaving.filter(|id| Some(*id) == new_id);
-    let mut steps = Vec::from_iter(reused_id.map(stop));
-    if let Some(new) = &change.joining {
-        let id = new.id;
-        let line = new.line(!new.stays_observer);
-        steps.push(format!("Put the line {line} into zoo.cfg on every server"));
-        steps.push(format!(
-            "On the new host, write {id} to myid in an empty dataDir, start the server with the same \
-             zoo.cfg, and wait until `oxkeeper 4lw HOST PORT srvr` shows its Mode"
-        ));
-        steps.push(restart(reused_id.or(change.leaving.filter(is_down)), None));
-    }
-    if let Some(id) = change.leaving.filter(|id| reused_id.is_none() && list.member(*id).is_some())
-    {
-        steps.push(format!("Remove the line server.{id} from zoo.cfg on every other server"));
-        steps.push(restart(Some(id), new_id));
-        steps.push(stop(id));
-    }
-    steps
+    keys::by_key(key).is_some()
+        && !keys::is_of_host(key)
+        && !secrets::is_secret(key)
+        && !value.is_empty()
+        && is_plain(key)
+        && is_plain(value)
 }

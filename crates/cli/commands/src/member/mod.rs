@@ -6,6 +6,7 @@ mod ensemble;
 mod instructions;
 pub(crate) mod list;
 mod maintenance;
+mod manual_plan;
 mod new_server;
 mod progress;
 pub(crate) mod recover;
@@ -36,8 +37,8 @@ An interrupted command can be run again.";
 
 const MAINTENANCE_EXAMPLES: &str = "\
 Examples:
-  oxkeeper member ok-to-stop 2 --wait && ssh zk2 systemctl restart zookeeper
-  oxkeeper member wait-healthy 2 --for 30s --timeout 5m
+  oxkeeper member ok-to-stop 2 --wait                     before a restart of server 2
+  oxkeeper member wait-healthy 2 --for 1m --timeout 5m    after it
 
 A server is healthy if it is ready, and the leader has its recent acknowledgements. Unknown is not
 healthy.";

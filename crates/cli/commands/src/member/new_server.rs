@@ -70,6 +70,25 @@ impl NewServer {
         Ok(())
     }
 
+    /// The same server under another id.
+    pub fn with_id(&self, id: i64) -> Self {
+        NewServer { id, ..self.clone() }
+    }
+
+    /// Where its clients connect, as `host:port`.
+    pub fn client_address(&self) -> String {
+        let first = self.peer_address.split('|').next().unwrap_or_default();
+        let host = first.rsplitn(3, ':').last().unwrap_or_default();
+        let client = self.client.split(';').find(|part| !part.is_empty()).unwrap_or_default();
+        match client.rsplit_once(':') {
+            Some((bound, _)) if !net::is_wildcard(bound.trim_matches(['[', ']'])) => {
+                client.to_owned()
+            }
+            Some((_, port)) => format!("{host}:{port}"),
+            None => format!("{host}:{client}"),
+        }
+    }
+
     /// Its line in the server list.
     pub fn line(&self, is_voter: bool) -> String {
         let role = if is_voter { "participant" } else { "observer" };

@@ -3,7 +3,7 @@
 mod diff;
 mod members;
 
-use admin_types::settings::{RELOAD_ROUTE, ROUTE, Reloaded, Report, Setting, State};
+use admin_types::settings::{DIFF_ROUTE, RELOAD_ROUTE, ROUTE, Reloaded, Report, Setting, State};
 use command_line::{Failure, FailureKind, Outcome, Output, TargetArgs, escape_controls};
 use ops::admin_port::Method;
 use serde_json::json;
@@ -65,7 +65,10 @@ impl Args {
                 let report = members.ask(members.choose(*member)?, Method::GET, ROUTE).await?;
                 show(report, name.as_deref(), output)
             }
-            Action::Diff => diff::run(&members, output).await,
+            Action::Diff => diff::show(
+                &members.ask(members.choose(None)?, Method::GET, DIFF_ROUTE).await?,
+                output,
+            ),
             Action::Reload { all: true, .. } => reload(&members, members.ids(), output).await,
             Action::Reload { member: None, .. } if target.name().contains(',') => {
                 Err(Failure::invalid(format!(

@@ -43,6 +43,7 @@ fn the_history_of_a_restored_server_has_no_gap_at_its_start() {
     server.kill();
     shell.run("restore --from b --data-dir r");
     let server = shell.start("r", ServerOptions::new());
+    assert!(shell.run("events").contains("restored from a backup"));
     shell.run("backup --to c");
     create(&mut connect(server.client_addr()), "/b");
     shell.run("backup --to c");

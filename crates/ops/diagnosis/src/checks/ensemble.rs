@@ -239,8 +239,13 @@ pub(super) fn two_leaders(evidence: &Evidence) -> Vec<Problem> {
 
 /// Named voters that tell different ensembles. Two leaders have their own finding.
 pub(super) fn two_ensembles(evidence: &Evidence) -> Vec<Problem> {
-    let mut told =
-        evidence.servers.iter().filter_map(|server| Some((server, server.ports.as_ref()?)));
+    let is_named_voter =
+        |server: &&Server| server.is_named && matches!(server.mode(), Some("leader" | "follower"));
+    let mut told = evidence
+        .servers
+        .iter()
+        .filter(is_named_voter)
+        .filter_map(|server| Some((server, server.ports.as_ref()?)));
     let Some((first, own)) = told.next().filter(|_| two_leaders(evidence).is_empty()) else {
         return Vec::new();
     };

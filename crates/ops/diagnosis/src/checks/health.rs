@@ -1,9 +1,27 @@
-//! Members that have given way, or have left a leader that made no progress.
+//! Members that are not healthy, have given way, or have left a leader that made no progress.
 
-use crate::evidence::{Evidence, Server};
+use admin_types::members::{Health, Member};
+
+use crate::evidence::{Evidence, Server, name_of};
 use crate::finding::{Problem, Severity};
 
 const READ_EVENTS: &str = "The log and `oxkeeper events` give the time and the cause.";
+
+/// Members that serve, but that the survey does not call healthy. The others have their own findings.
+pub(super) fn unhealthy(evidence: &Evidence) -> Vec<Problem> {
+    let found = |member: &Member| {
+        let is_sick = member.health == Health::Unhealthy && member.role.has_leader();
+        let reason = member.reason.as_ref().filter(|_| is_sick && member.problem.is_none())?;
+        let next = evidence.installation.oxkeeper("member list");
+        let what = ops::escape_controls(reason);
+        let found = Problem::new(Severity::Risk, name_of(member.id), what, next);
+        Some(
+            found
+                .fix("Look at its disk, its load and its network. Stop no other member meanwhile."),
+        )
+    };
+    evidence.reported.list.members.iter().filter_map(found).collect()
+}
 
 /// Members whose process stands still for over a third of the time.
 pub(super) fn starved(evidence: &Evidence) -> Vec<Problem> {

@@ -1,6 +1,6 @@
 //! Checks for limits that are too low.
 
-use crate::evidence::{ConfigFile, Evidence, Server};
+use crate::evidence::{Evidence, Server, ServerSettings};
 use crate::finding::{Problem, Severity};
 
 /// The assumed minimum speed of a snapshot transfer.
@@ -12,10 +12,10 @@ const CLIENTS_MIN: i64 = 10;
 const DEFAULT_TICK_MS: i64 = 3000;
 
 pub(super) fn init_limit(evidence: &Evidence) -> Vec<Problem> {
-    let found = |config: &ConfigFile| {
+    let found = |config: ServerSettings<'_>| {
         let ticks = config.number("initLimit").filter(|_| config.is_member())?;
         let tick_ms = config.number("tickTime").unwrap_or(DEFAULT_TICK_MS).max(1);
-        let data = evidence.data_of(config);
+        let data = config.data(evidence);
         let bytes = data.and_then(|data| data.snapshots.last()).map_or(0, |newest| newest.len);
         let transfer_ms = (bytes / (TRANSFER_BYTES_PER_S / 1000)) as i64;
         let needed_ms = transfer_ms.saturating_mul(2).max(INIT_MIN_MS);
@@ -27,15 +27,14 @@ pub(super) fn init_limit(evidence: &Evidence) -> Vec<Problem> {
                 bytes >> 20
             );
             let enough = ticks_for(needed_ms, tick_ms).max(10);
-            let next = evidence.installation.set(config, "initLimit", &enough.to_string());
-            Problem::curable(Severity::Risk, config.place("initLimit"), what, next)
+            config.problem(evidence, Severity::Risk, ("initLimit", &enough.to_string()), what)
         })
     };
-    evidence.configs.iter().filter_map(found).collect()
+    evidence.server_settings().filter_map(found).collect()
 }
 
 pub(super) fn sync_limit(evidence: &Evidence) -> Vec<Problem> {
-    let found = |config: &ConfigFile| {
+    let found = |config: ServerSettings<'_>| {
         let ticks = config.number("syncLimit").filter(|_| config.is_member())?;
         let tick_ms = config.number("tickTime").unwrap_or(DEFAULT_TICK_MS).max(1);
         let has_ms = ticks.saturating_mul(tick_ms);
@@ -44,22 +43,20 @@ pub(super) fn sync_limit(evidence: &Evidence) -> Vec<Problem> {
                 "syncLimit={ticks} drops a follower after only {has_ms} ms without a response"
             );
             let enough = ticks_for(SYNC_MIN_MS, tick_ms).max(5);
-            let next = evidence.installation.set(config, "syncLimit", &enough.to_string());
-            Problem::curable(Severity::Risk, config.place("syncLimit"), what, next)
+            config.problem(evidence, Severity::Risk, ("syncLimit", &enough.to_string()), what)
         })
     };
-    evidence.configs.iter().filter_map(found).collect()
+    evidence.server_settings().filter_map(found).collect()
 }
 
 pub(super) fn client_connections(evidence: &Evidence) -> Vec<Problem> {
-    let few = |config: &ConfigFile| {
+    let few = |config: ServerSettings<'_>| {
         let max = config.number("maxClientCnxns").filter(|max| (1..CLIENTS_MIN).contains(max))?;
         let what =
             format!("maxClientCnxns={max} limits each client IP address to that many connections");
-        let next = evidence.installation.set(config, "maxClientCnxns", "60");
-        Some(Problem::curable(Severity::Risk, config.place("maxClientCnxns"), what, next))
+        Some(config.problem(evidence, Severity::Risk, ("maxClientCnxns", "60"), what))
     };
-    evidence.configs.iter().filter_map(few).collect()
+    evidence.server_settings().filter_map(few).collect()
 }
 
 /// Checks the file descriptor limit.

@@ -2,6 +2,7 @@
 
 mod certificates;
 mod contents;
+mod differences;
 mod directories;
 mod ensemble;
 mod files;

@@ -145,16 +145,14 @@ pub(super) fn id_twice(evidence: &Evidence) -> Vec<Problem> {
             owners.entry(id.trim().to_owned()).or_default().push(entry);
         }
     }
-    let files_end = owners.clone();
     let mut servers: BTreeMap<String, Vec<(String, String)>> = BTreeMap::new();
-    for server in evidence.servers.iter().filter(|server| server.mode() != Some("standalone")) {
-        // A server that does not report its id shows 0.
-        if let Some(id) = server.setting("serverId").filter(|id| *id != "0") {
+    for server in &evidence.servers {
+        if let Some(id) = server.id() {
             let next = evidence.installation.query(server, "conf");
-            servers.entry(id.to_owned()).or_default().push((server.address(), next));
+            servers.entry(id.to_string()).or_default().push((server.address(), next));
         }
     }
-    let both = files_end.into_iter().chain(servers);
+    let both = owners.into_iter().chain(servers);
     let twice = both.filter(|(_, places)| places.len() > 1);
     let found = |(id, mut places): (String, Vec<(String, String)>)| {
         let names: Vec<&str> = places.iter().map(|(place, _)| place.as_str()).collect();

@@ -3,16 +3,17 @@
 
 use config::Config;
 
-use crate::evidence::{ConfigFile, Evidence, Server};
+use crate::evidence::{ConfigFile, Evidence, Server, ServerSettings};
 use crate::finding::{Problem, Severity};
 
 const MODE: &str = "oxkeeper.tls.mode";
+const FINISH: &str = "Finish the migration to TLS.";
 const SET_UP_TLS: &str = "Create certificates with `oxkeeper tls init`, and set oxkeeper.tls.dir; see docs/guide/tls.md.";
 
 pub(super) fn open_root(evidence: &Evidence) -> Vec<Problem> {
     let admits_anonymous =
         loaded(evidence).all(|(_, config)| config.auth.enforced_schemes.is_none());
-    if !evidence.protection().is_some_and(|protection| protection.is_root_open) {
+    if evidence.protection().and_then(|protection| protection.is_root_open) != Some(true) {
         return Vec::new();
     }
     let who = if admits_anonymous { "every client" } else { "every client that has logged in" };
@@ -24,6 +25,17 @@ pub(super) fn open_root(evidence: &Evidence) -> Vec<Problem> {
 
 pub(super) fn plain_quorum(evidence: &Evidence) -> Vec<Problem> {
     const WHAT: &str = "the quorum and election ports accept plain connections, without TLS";
+    if loaded(evidence).next().is_none() && evidence.running_settings().next().is_some() {
+        let is_plain = |settings: &ServerSettings<'_>| {
+            let is_on = |key| settings.value(key) == Some("true");
+            settings.is_member() && (!is_on("sslQuorum") || is_on("portUnification"))
+        };
+        let found = |settings: ServerSettings<'_>| {
+            let fix = if settings.value(MODE).is_some() { FINISH } else { SET_UP_TLS };
+            tls_hint(evidence, settings.place("sslQuorum"), WHAT, fix)
+        };
+        return evidence.server_settings().filter(is_plain).map(found).collect();
+    }
     if loaded(evidence).next().is_none() {
         let has_no_certificate =
             evidence.election_certificates.is_empty() && evidence.unchecked_certificates.is_empty();
@@ -44,7 +56,7 @@ pub(super) fn plain_quorum(evidence: &Evidence) -> Vec<Problem> {
             what += " or SASL: whoever reaches them can join and read everything";
         }
         let fix = if optional_mode(config).is_some() {
-            "Finish the migration to TLS."
+            FINISH
         } else if tls.needs_keys() {
             "Set sslQuorum=true on all servers, and then portUnification=false."
         } else {
@@ -57,7 +69,11 @@ pub(super) fn plain_quorum(evidence: &Evidence) -> Vec<Problem> {
 
 pub(super) fn plain_clients(evidence: &Evidence) -> Vec<Problem> {
     const METRIC: &str = "non_mtls_remote_conn_count";
-    let answering = addresses(evidence, |server| server.is_zookeeper() && server.tls.is_none());
+    let is_plain = |server: &Server| match &server.ports {
+        Some(ports) if server.is_relayed => ports.client.is_some(),
+        _ => server.is_zookeeper() && server.tls.is_none(),
+    };
+    let answering = addresses(evidence, is_plain);
     let configured = loaded(evidence).find(|(_, config)| config.listeners.plain.is_some());
     let Some(place) = answering.or(configured.map(|(file, _)| file.place("clientPort"))) else {
         return Vec::new();
@@ -83,14 +99,17 @@ pub(super) fn plain_clients(evidence: &Evidence) -> Vec<Problem> {
 
 /// A migration to TLS that lacks its last step.
 pub(super) fn optional_tls(evidence: &Evidence) -> Vec<Problem> {
-    let found = |(file, config): (&ConfigFile, &Config)| {
-        let mode = optional_mode(config)?;
+    let found = |settings: ServerSettings<'_>| {
+        let mode = match settings.file() {
+            Some(file) => optional_mode(file.loaded.as_ref().ok()?)?,
+            None => settings.value(MODE).filter(|mode| *mode != "require")?,
+        };
         let what = format!("{MODE} is still {mode}, so TLS is optional on all ports");
         let fix = "When all servers have prefer and all clients use TLS, remove the setting, and \
                    restart the servers one at a time.";
-        Some(tls_hint(evidence, file.place(MODE), &what, fix))
+        Some(tls_hint(evidence, settings.place(MODE), &what, fix))
     };
-    loaded(evidence).filter_map(found).collect()
+    evidence.server_settings().filter_map(found).collect()
 }
 
 fn optional_mode(config: &Config) -> Option<&str> {

@@ -166,7 +166,10 @@ pub(super) fn mntr_disabled(evidence: &Evidence) -> Vec<Problem> {
     let names: Vec<String> = off.iter().map(|server| server.address()).collect();
     let what = "mntr is not in the whitelist, so the checks of load, digests and the server list were \
          skipped";
-    let fix = format!("Add mntr, conf, hash and wchs to {KEY} on each of them, and restart it.");
+    let fix = format!(
+        "Add mntr, conf, hash and wchs to {KEY} on each of them. Oxkeeper also tells \
+         an administrator without them."
+    );
     let next = evidence.installation.query(first, "srvr");
     vec![Problem::new(Severity::Hint, names.join(", "), what, next).fix(fix)]
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use config::{Error, Note, Origin, parse_purge_interval};
 
-use crate::evidence::{ConfigFile, DataFiles, Evidence};
+use crate::evidence::{ConfigFile, DataFiles, Evidence, ServerSettings};
 use crate::finding::{Problem, Severity};
 use crate::repair::Repair;
 use crate::secrets;
@@ -201,13 +201,13 @@ pub(super) fn keys(evidence: &Evidence) -> Vec<Problem> {
 
 pub(super) fn purge(evidence: &Evidence) -> Vec<Problem> {
     const INTERVAL: &str = "autopurge.purgeInterval";
-    let is_off = |config: &&ConfigFile| {
+    let is_off = |config: &ServerSettings<'_>| {
         let is_zero = |text| parse_purge_interval(text).is_some_and(|interval| interval.is_zero());
         config.value(INTERVAL).is_none_or(is_zero)
             && config.value("oxkeeper.diskLimit").is_none_or(is_zero)
     };
-    let found = |config: &ConfigFile| {
-        let data = evidence.data_of(config).filter(|data| data.has_history());
+    let found = |config: ServerSettings<'_>| {
+        let data = config.data(evidence).filter(|data| data.has_history());
         let what = match data.map_or(0, |data| data.snapshots.len()) {
             0 => format!("{INTERVAL} is off: old snapshots and logs will never be deleted"),
             snapshots => format!(
@@ -220,16 +220,14 @@ pub(super) fn purge(evidence: &Evidence) -> Vec<Problem> {
             let files = data.snapshots.iter().chain(&data.logs);
             files.map(|file| file.len).sum::<u64>() < UNPURGED_MAX_BYTES
         };
-        let weight = if data.is_some_and(is_small) { Severity::Hint } else { Severity::Risk };
+        let is_hint = data.is_some_and(is_small) || config.file().is_none();
+        let weight = if is_hint { Severity::Hint } else { Severity::Risk };
         let line = format!("{INTERVAL}=24");
-        let repair = config
-            .value(INTERVAL)
-            .is_none()
-            .then(|| Repair::AddLine { path: config.path.clone(), line });
-        let cure = evidence.installation.set(config, INTERVAL, "24");
-        Problem::curable(weight, config.place(INTERVAL), what, cure).repair(repair)
+        let file = config.file().filter(|file| file.value(INTERVAL).is_none());
+        let repair = file.map(|file| Repair::AddLine { path: file.path.clone(), line });
+        config.problem(evidence, weight, (INTERVAL, "24"), what).repair(repair)
     };
-    evidence.configs.iter().filter(is_off).map(found).collect()
+    evidence.server_settings().filter(is_off).map(found).collect()
 }
 
 /// Settings that disable a safety mechanism.
@@ -246,22 +244,16 @@ pub(super) fn unsafe_switches(evidence: &Evidence) -> Vec<Problem> {
         (TRUST_EMPTY, "true", "false", "a server that lost its snapshots starts empty"),
     ];
     let mut found = Vec::new();
-    for config in &evidence.configs {
+    for config in evidence.server_settings() {
         // Data from ZooKeeper 3.4 needs the switch until its first snapshot.
         let has_only_logs = |data: &DataFiles| data.snapshots.is_empty() && data.has_history();
-        let needs_trust = evidence.data_of(config).is_some_and(has_only_logs);
+        let needs_trust = config.data(evidence).is_some_and(has_only_logs);
         for (key, bad, good, what) in SWITCHES {
             let is_bad =
                 |value: &str| value == bad || key == TRUST_EMPTY && value.eq_ignore_ascii_case(bad);
             if config.value(key).is_some_and(is_bad) && !(key == TRUST_EMPTY && needs_trust) {
-                let place = config.place(key);
-                let cure = evidence.installation.set(config, key, good);
-                found.push(Problem::curable(
-                    Severity::Risk,
-                    place,
-                    format!("{key}={bad}: {what}"),
-                    cure,
-                ));
+                let what = format!("{key}={bad}: {what}");
+                found.push(config.problem(evidence, Severity::Risk, (key, good), what));
             }
         }
     }

@@ -1,8 +1,8 @@
 //! The list of all checks, in the order in which they are reported.
 
 use super::{
-    Check, certificates, contents, directories, ensemble, files, health, hostnames, limits,
-    machine, myid, network, owners, paths, ports, repairs, security, server_list, servers,
+    Check, certificates, contents, differences, directories, ensemble, files, health, hostnames,
+    limits, machine, myid, network, owners, paths, ports, repairs, security, server_list, servers,
     settings, syntax,
 };
 use crate::evidence::Evidence;
@@ -32,6 +32,11 @@ pub static CHECKS: &[Check] = &[
         "lists-differ",
         server_list::differ,
         "Members with different voter lists can elect two leaders and lose writes.",
+    ),
+    check(
+        "settings-differ",
+        differences::settings,
+        "The ensemble behaves differently with each leader, or on each server.",
     ),
     check("list-address-twice", server_list::same_address, "Only one of the two can listen there."),
     check("standalone", myid::alone, "Without replication, a disk failure loses all data."),
@@ -129,6 +134,7 @@ pub static CHECKS: &[Check] = &[
         repairs::awaited_repairs,
         "It neither serves nor votes until it is repaired.",
     ),
+    check("member-unhealthy", health::unhealthy, "The quorum cannot rely on this member."),
     check("starved", health::starved, "Its clients wait during each pause."),
     check("gave-way", health::gave_way, "A disk, host or link that has stalled may do so again."),
     check("repaired", repairs::repairs, "A disk that has damaged data once may do so again."),

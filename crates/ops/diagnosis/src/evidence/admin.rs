@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::TcpStream;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use ops::admin_port::{Method, Options, parse_url};
+use ops::reports::incidents::now_ms;
 use serde_json::Value;
 
 /// A bound far above any real response.
@@ -153,15 +154,10 @@ fn number(value: &Value) -> Option<i64> {
 }
 
 /// The smallest skew consistent with the header's one-second resolution and the round trip.
-fn ahead_ms(date_ms: i64, before_ms: i64, after_ms: i64) -> i64 {
+pub(super) fn ahead_ms(date_ms: i64, before_ms: i64, after_ms: i64) -> i64 {
     let least = date_ms - after_ms;
     let most = date_ms + 999 - before_ms;
     if least > 0 { least } else { most.min(0) }
-}
-
-fn now_ms() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ impl Contents {
             data_bytes: u64::try_from(tree.approximate_data_size()).unwrap_or(0),
             memory_bytes: tree.memory_max_bytes(),
             has_limits: tree.find(admin_types::limits::NODE).is_some(),
-            protection: Protection::of(&tree),
+            protection: super::protection_of(&tree),
             quota_drifts,
             digest_mismatch: tree.first_digest_mismatch(),
             acls_lost: tree.acls_lost(),

@@ -2,6 +2,7 @@
 
 mod access;
 mod admin;
+mod aliases;
 mod certificate_dates;
 mod client_tls;
 mod config_file;
@@ -25,6 +26,7 @@ mod reported;
 mod revocation_lists;
 mod running_flags;
 mod server;
+mod server_settings;
 mod session;
 mod tls_probe;
 
@@ -35,7 +37,6 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use admin_types::members::List;
 use config::{Member, Membership, PeerAddress, ServerId, SystemProperties};
 use net::is_wildcard;
 use storage::DataDirs;
@@ -59,11 +60,13 @@ pub(crate) use member::MemberState;
 pub use member_certificates::{CertificateSource, RefusedCertificate};
 pub use one_server::Scope;
 pub use process::{Process, ServerProcess};
-pub use protection::Protection;
+pub use protection::{Protection, protection_of};
 pub use reachability::{HostName, PeerPort, Purpose, Reach};
 pub use recent_txns::RecentTxns;
+pub use reported::Reported;
 pub use revocation_lists::StaleList;
 pub use server::Server;
+pub(crate) use server_settings::{ServerSettings, name_of};
 pub use tls_probe::TlsProbe;
 
 use crate::{Target, system};
@@ -107,8 +110,8 @@ pub struct Evidence {
     pub servers: Vec<Server>,
     /// The TLS ports of configurations that also have a plaintext port.
     pub secure_ports: Vec<SecurePort>,
-    /// The members as a named server sees them. Empty if there is a configuration to go by.
-    pub reported: List,
+    /// What a server has told an administrator.
+    pub reported: Reported,
     /// The ports between servers.
     pub peer_ports: Vec<PeerPort>,
     /// The members' certificates that fail hostname verification.
@@ -184,20 +187,12 @@ enum Fact {
 impl Evidence {
     /// Runs all probes concurrently. Fails when a configuration cannot be read at all.
     pub fn gather(request: &Request) -> io::Result<Self> {
-        Self::gather_with(request, None, List::default())
+        Self::gather_with(request, None)
     }
 
-    /// Gathers the evidence, with the caller's own keys for the TLS ports, and the members that a
-    /// named server has reported.
-    pub fn gather_with(
-        request: &Request,
-        tls: Option<Arc<ClientConfig>>,
-        mut reported: List,
-    ) -> io::Result<Self> {
-        if request.targets.iter().any(|target| matches!(target, Target::Config(_))) {
-            reported.members.clear();
-        }
-        let evidence = Evidence { tls, reported, ..Evidence::default() };
+    /// Gathers the evidence, with the caller's own keys for the TLS ports.
+    pub fn gather_with(request: &Request, tls: Option<Arc<ClientConfig>>) -> io::Result<Self> {
+        let evidence = Evidence { tls, ..Evidence::default() };
         evidence.gather_all(request, request, &SystemProperties::from_process([]))
     }
 
@@ -251,7 +246,7 @@ impl Evidence {
             jobs.extend(evidence.host_jobs());
             evidence.run_jobs(jobs, end);
         }
-        evidence.trust_reported();
+        evidence.merge_aliases();
         evidence.find_other_programs();
         evidence.stale_lists = evidence.configs.iter().flat_map(revocation_lists::stale).collect();
         evidence.examine_certificates(probes, end);
@@ -287,8 +282,13 @@ impl Evidence {
         self.hosts.iter().find(|known| known.host == name)
     }
 
-    /// The server at the client port of a member.
+    /// The server at the client port of a member, or else the one that tells its id.
     pub fn server_of(&self, member: &Member) -> Option<&Server> {
+        let by_id = || self.servers.iter().find(|server| server.id() == Some(member.id.0));
+        self.server_at_address_of(member).or_else(by_id)
+    }
+
+    fn server_at_address_of(&self, member: &Member) -> Option<&Server> {
         let (host, port) = self.client_address(member)?;
         let here = "here".to_owned();
         let known = self.host(&host).and_then(|known| known.machine.as_ref());

@@ -26,6 +26,9 @@ pub enum Scope {
     OwnNetwork,
     /// A script about a server that may be running.
     Script,
+    /// A script about a server that serves. It may be a liveness probe, so no name is looked up and
+    /// no connection is opened.
+    Serving,
 }
 
 impl Evidence {
@@ -38,12 +41,15 @@ impl Evidence {
         let process = match scope {
             Scope::FailedStart => None,
             Scope::OwnSetup | Scope::OwnNetwork => Some(ServerProcess::current()),
-            Scope::Script => ServerProcess::find(path),
+            Scope::Script | Scope::Serving => ServerProcess::find(path),
         };
         let is_running = process.is_some();
         let config = ConfigFile::read(path, properties, &installation, process)?;
         let is_member = config.is_member();
         let mut evidence = Evidence { configs: vec![config], installation, ..Evidence::default() };
+        if scope == Scope::Serving {
+            return Ok(evidence);
+        }
         evidence.round(evidence.host_jobs());
         if matches!(scope, Scope::FailedStart | Scope::OwnSetup) {
             return Ok(evidence);
@@ -89,8 +95,8 @@ impl Evidence {
         own.is_some_and(Server::is_serving)
     }
 
-    /// While this server serves clients, no probe may leave a line in another server's log:
-    /// `status` runs often. A leader logs each connection, Java also one to its election port.
+    /// While this server serves clients, no probe may leave a line in another server's log. A leader
+    /// logs each connection, Java also one to its election port.
     fn is_worth_probing(&self, member: &Member, purpose: Purpose) -> bool {
         if !self.is_own_server_serving() {
             return true;

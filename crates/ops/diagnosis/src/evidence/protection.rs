@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+pub use admin_types::examination::Protection;
 use proto::session::has_secret_password;
 use proto::{AclList, perms};
 use rbac::{Document, Mode};
@@ -11,27 +12,17 @@ use super::client_tls::ClientTls;
 use super::parallel::{Job, run_parallel};
 use super::{Evidence, Request, session};
 
-/// What protects the nodes of an ensemble.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Protection {
-    /// Whether every client is known to be allowed to change `/`.
-    pub is_root_open: bool,
-    /// Whether users and roles are enforced.
-    pub has_access_control: bool,
-}
-
-impl Protection {
-    pub(super) fn of(tree: &DataTree) -> Self {
-        let node = tree.find(rbac::NODE).map(|id| tree.node(id));
-        let stored = node
-            .and_then(|node| Document::of_node(node.acl(), node.data(), node.stat().mzxid)?.ok());
-        let enforced = stored.filter(|document| document.mode == Mode::Enabled);
-        let is_granted =
-            enforced.as_ref().is_some_and(|document| document.granted_paths().contains("/"));
-        Protection {
-            is_root_open: !is_granted && lets_anyone_change(tree.node(NodeId::ROOT).acl()),
-            has_access_control: enforced.is_some(),
-        }
+/// What protects the nodes of `tree`.
+pub fn protection_of(tree: &DataTree) -> Protection {
+    let node = tree.find(rbac::NODE).map(|id| tree.node(id));
+    let stored =
+        node.and_then(|node| Document::of_node(node.acl(), node.data(), node.stat().mzxid)?.ok());
+    let enforced = stored.filter(|document| document.mode == Mode::Enabled);
+    let is_granted =
+        enforced.as_ref().is_some_and(|document| document.granted_paths().contains("/"));
+    Protection {
+        is_root_open: Some(!is_granted && lets_anyone_change(tree.node(NodeId::ROOT).acl())),
+        has_access_control: enforced.is_some(),
     }
 }
 
@@ -40,7 +31,7 @@ fn lets_anyone_change(acl: &AclList) -> bool {
 }
 
 impl Evidence {
-    /// Asks one server, unless current data files have the answer. This is no part of
+    /// Asks one server, unless current data files or a report have the answer. This is no part of
     /// [`Evidence::gather`], because a session takes two transactions.
     pub fn ask_protection(&mut self, request: &Request, until: Instant) {
         let has_current_files = self.servers.iter().all(|server| !server.is_idle())
@@ -48,7 +39,7 @@ impl Evidence {
                 .data
                 .iter()
                 .any(|data| self.is_in_use(data) && data.history.contents().is_some());
-        if has_current_files {
+        if has_current_files || self.reported_protection().is_some() {
             return;
         }
         let Some(server) = self.servers.iter().find(|server| server.is_serving()) else { return };
@@ -63,7 +54,8 @@ impl Evidence {
             let has_access_control = is_oxkeeper && has_secret_password(session);
             // The certificate may be a user's, who can read what a grant hides from others.
             let may_have_roles = has_access_control && tls.is_some();
-            let is_root_open = !may_have_roles && acl.as_ref().is_some_and(lets_anyone_change);
+            let is_open = acl.as_ref().is_some_and(lets_anyone_change);
+            let is_root_open = Some(is_open).filter(|_| !(is_open && may_have_roles));
             Some(Protection { is_root_open, has_access_control })
         };
         let (mut answers, missed) = run_parallel(vec![Job::new("the ACL of /", ask)], until);
@@ -75,6 +67,11 @@ impl Evidence {
     pub(crate) fn protection(&self) -> Option<Protection> {
         let trees = self.data.iter().filter_map(|data| data.history.contents());
         let newest = trees.max_by_key(|contents| contents.last_zxid);
-        self.asked_protection.or(newest.map(|contents| contents.protection))
+        let asked = self.reported_protection().or(self.asked_protection);
+        asked.or(newest.map(|contents| contents.protection))
+    }
+
+    fn reported_protection(&self) -> Option<Protection> {
+        self.reported.examination.reports.iter().find_map(|report| report.protection)
     }
 }

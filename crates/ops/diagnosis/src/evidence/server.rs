@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use admin_types::members::Standing;
 use config::Membership;
 use net::Srvr;
 use proto::Zxid;
@@ -53,8 +54,12 @@ pub struct Server {
     pub wait_reason: Option<String>,
     /// The process that listens on this local port, if that is no ZooKeeper server.
     pub other_program: Option<String>,
-    /// Its ports and its ensemble, if it is a named Oxkeeper server that leads or follows.
+    /// Its ports, its process and its ensemble, if it is an Oxkeeper server that serves.
     pub ports: Option<net::Ports>,
+    /// The other addresses at which it has answered.
+    pub aliases: Vec<String>,
+    /// Whether another member has asked it, and this machine has not tried.
+    pub is_relayed: bool,
 }
 
 impl Server {
@@ -105,22 +110,57 @@ impl Server {
             }
             is_complete = server.query_all(words, plain);
         }
-        let is_oxkeeper =
-            server.responses.get("srvr").is_some_and(|srvr| srvr.contains("oxkeeper"));
-        let is_voting = matches!(server.mode(), Some("leader" | "follower"));
-        if is_named && is_oxkeeper && is_voting && asked.elapsed() < timeout {
-            let word = format!("srvr{}", String::from_utf8_lossy(net::Ports::ARGUMENT));
-            let answer = match server.tls {
-                Some(_) => client_tls.query(host, port, &word, timeout).ok(),
-                None => plain(&word).ok(),
-            };
-            server.ports = answer.as_deref().and_then(net::Ports::parse);
+        // The short diagnosis asks only `srvr`. Java may reset a connection that has unread bytes.
+        if words.len() > 1 && !server.is_java() && asked.elapsed() < 2 * timeout {
+            let is_secure = server.tls.is_some();
+            server.ask_identity(|argument| {
+                let word = format!("srvr{}", String::from_utf8_lossy(argument));
+                if is_secure {
+                    client_tls.query(host, port, &word, timeout).ok()
+                } else {
+                    plain(&word).ok()
+                }
+            });
         }
         if !server.is_zookeeper() && server.is_local() {
             let is_server = |owner: &String| owner_pid(owner).is_none_or(system::is_server);
             server.other_program = net::port_owner(port).filter(|owner| !is_server(owner));
         }
         server
+    }
+
+    /// Asks who it is. `ask` sends `srvr` with an argument.
+    fn ask_identity(&mut self, ask: impl Fn(&[u8]) -> Option<String>) {
+        if !self.is_zookeeper() {
+            return;
+        }
+        // This answer has the id and the role together, so both are of one server behind a balancer.
+        if let Some(answer) = ask(Standing::ARGUMENT).filter(|it| Standing::parse(it).is_some()) {
+            self.responses.insert("srvr", answer);
+        }
+        if self.is_oxkeeper() {
+            self.ports = ask(net::Ports::ARGUMENT).as_deref().and_then(net::Ports::parse);
+        }
+    }
+
+    /// Its `myid`, if it is a member and tells that.
+    pub(crate) fn id(&self) -> Option<i64> {
+        let standing = self.responses.get("srvr").and_then(|text| Standing::parse(text));
+        let id = standing.map(|standing| standing.id).or_else(|| self.ports.as_ref()?.id);
+        let id = id.or_else(|| self.setting("serverId")?.parse().ok());
+        // A server that does not report its id shows 0.
+        id.filter(|id| *id != 0 && self.mode() != Some("standalone"))
+    }
+
+    /// What tells its process from any other. A balancer may have sent that question elsewhere.
+    pub(super) fn process(&self) -> Option<&str> {
+        let is_its_own = |ports: &&net::Ports| self.id().is_none() || ports.id == self.id();
+        Some(&self.ports.as_ref().filter(is_its_own)?.process)
+    }
+
+    /// Whether it is known to be Apache's by any of its answers.
+    pub fn is_java(&self) -> bool {
+        self.is_apache() || self.is_serving() && !self.is_oxkeeper()
     }
 
     /// Whether it is on this machine.
@@ -170,8 +210,23 @@ impl Server {
             wait_reason: None,
             other_program: None,
             ports: None,
+            aliases: Vec::new(),
+            is_relayed: false,
             is_cut_short: false,
         }
+    }
+
+    /// A server that another member has asked.
+    pub(super) fn relayed(host: &str, port: u16) -> Self {
+        Server { reach: Reach::Open, is_relayed: true, ..Server::silent(host, port, false) }
+    }
+
+    /// Takes the answers that it has given an administrator, which are of one moment and one server.
+    pub(super) fn add_words(&mut self, words: &BTreeMap<String, String>) {
+        self.responses
+            .extend(WORDS.iter().filter_map(|word| Some((*word, words.get(*word)?.clone()))));
+        self.has_resolved_list &= !words.contains_key("conf");
+        self.is_cut_short = false;
     }
 
     /// Adds the clock skew and any missing responses from its host's admin server.

@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::net::TcpListener;
 use std::time::Duration;
 
+use admin_types::members::{Health, Role};
 use diagnosis::evidence::{Evidence, History, Protection, Purpose, Request};
 use diagnosis::{Report, Target};
 use jiff::{Timestamp, ToSpan};
@@ -255,7 +256,8 @@ fn access_control_is_blamed_only_with_evidence() {
     assert!(said(&evidence).contains("access control, if enabled"));
     evidence.asked_protection = Some(Protection::default());
     assert!(!said(&evidence).contains("access control"));
-    evidence.asked_protection = Some(Protection { has_access_control: true, is_root_open: true });
+    evidence.asked_protection =
+        Some(Protection { has_access_control: true, is_root_open: Some(true) });
     assert!(said(&evidence).contains("Possible causes: access control is enabled"));
     for server in &mut evidence.servers {
         server.responses.insert("envi", "zookeeper.version=3.9.5-abc\n".to_owned());
@@ -306,4 +308,26 @@ fn a_server_that_drops_some_connections_is_asked_again() {
     });
     let evidence = Site::new().diagnose(&[Target::Server { host: "127.0.0.1".to_owned(), port }]);
     assert!(evidence.servers[0].is_zookeeper());
+}
+
+#[test]
+fn members_that_differ_or_are_not_healthy_are_named() {
+    let site = Site::new();
+    let mut evidence = ensemble(&site, |_| {});
+    for (server, tick) in evidence.servers.iter_mut().zip([2000, 2000, 3000]) {
+        *server.responses.get_mut("conf").unwrap() += &format!("\ntickTime={tick}\n");
+    }
+    evidence.reported.list.members.push(admin_types::members::Member {
+        id: 2,
+        role: Role::Follower,
+        health: Health::Unhealthy,
+        reason: Some("its disk hangs".to_owned()),
+        ..Default::default()
+    });
+    let findings = Report::new(&evidence).findings;
+    let what = |check| &findings.iter().find(|it| it.check == check).unwrap().what;
+    assert!(
+        what("settings-differ").contains(&format!("3000 on {}", evidence.servers[2].address()))
+    );
+    assert_eq!(what("member-unhealthy"), "its disk hangs");
 }

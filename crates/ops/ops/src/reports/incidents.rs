@@ -109,7 +109,8 @@ fn servers_json(answers: &[Answer]) -> Value {
     answers.iter().map(server).collect()
 }
 
-pub(crate) fn now_ms() -> i64 {
+/// The wall clock, in milliseconds since 1970.
+pub fn now_ms() -> i64 {
     Timestamp::now().as_millisecond()
 }
 

@@ -2,8 +2,10 @@
 //!
 //! Servers and commands differ only in how they reach a port. [`state_of`] asks one server,
 //! [`ask_all`] waits for all of them, and [`list`] makes one list of the answers, by id.
+//! [`ask_each`] gathers any other report under the same deadline.
 
 mod at_once;
+mod each;
 mod health;
 mod state;
 
@@ -16,11 +18,12 @@ use tls::rustls::ClientConfig;
 use tokio::sync::oneshot;
 
 pub use self::at_once::at_once;
+pub use self::each::ask_each;
 pub use self::health::{Answers, list, member};
 pub use self::state::{ServerState, server_id_of, state_of};
 
 /// How long after the first answer a member counts as silent.
-const DEADLINE: Duration = Duration::from_secs(1);
+pub const DEADLINE: Duration = Duration::from_secs(1);
 /// The same for a member that another one hears, which may only be far away or busy.
 pub const DEADLINE_IF_HEARD: Duration = Duration::from_secs(3);
 
@@ -85,6 +88,14 @@ pub async fn ask_all<F: Future<Output = Result<ServerState, AskError>>>(
         }
     };
     ids.iter().zip(answers).map(checked).collect()
+}
+
+/// Whether an answer names a member as heard that has then been silent until the deadline. The
+/// others may have lost it meanwhile, so they are worth asking again.
+pub fn is_outdated(answers: &Answers) -> bool {
+    let standings = answers.values().flatten().filter_map(|state| state.standing.as_ref());
+    let mut heard = standings.flat_map(|it| it.acknowledging.iter().chain(&it.leader));
+    heard.any(|id| matches!(answers.get(id), Some(Err(AskError::Unreachable { .. }))))
 }
 
 /// `None` while nobody has answered: the asking side may be the slow one.

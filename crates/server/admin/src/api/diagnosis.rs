@@ -1,4 +1,5 @@
 //! `GET /api/doctor`: this server's setup, and what the members say about themselves.
+//! `GET /api/settings`: how their settings differ.
 //!
 //! The checks of data files are left to the command, because they load a second copy of the tree.
 
@@ -9,14 +10,17 @@ use std::time::{Duration, Instant, SystemTime};
 use axum::Extension;
 use axum::extract::State;
 use config::Source;
-use diagnosis::evidence::{Evidence, Request, Scope};
+use diagnosis::evidence::{Evidence, Reported, Request, Scope};
 use diagnosis::{Diagnosis, Report, Target};
 use serde_json::{Value, json};
+use server::control::wall_ms;
 use tokio::sync::Mutex;
 
 use crate::api::Api;
 use crate::api::error::{Error, Result};
 use crate::api::jobs::on_thread;
+use crate::diagnostics::examination;
+use crate::members::survey::survey;
 use crate::{Access, json_response};
 
 const AGE_MAX: Duration = Duration::from_secs(10);
@@ -44,8 +48,17 @@ pub(crate) async fn get(
     if let Some(kept) = latest.as_ref().filter(is_current) {
         return Ok(json_response(&kept.report));
     }
+    let before_ms = wall_ms();
+    let (survey, examination) =
+        tokio::join!(survey(access.server(), Some(&access)), examination::gather(&access));
+    let list = survey.map_err(Error::internal)?.list;
+    let reported = Reported {
+        list: if list.standalone { Default::default() } else { list },
+        examination: examination?,
+        asked_ms: (before_ms, wall_ms()),
+    };
     on_thread(move || {
-        let mut report = json!(diagnose(&access)?);
+        let mut report = json!(diagnose(&access, reported)?);
         report["time"] = json!(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis());
         let kept = Kept { completed: Instant::now(), was_serving: is_serving, report };
         Ok(json_response(&latest.insert(kept).report))
@@ -53,7 +66,15 @@ pub(crate) async fn get(
     .await
 }
 
-fn diagnose(access: &Access) -> Result<Report> {
+pub(crate) async fn settings(
+    State(api): State<Arc<Api>>,
+    Extension(access): Extension<Access>,
+) -> Result {
+    let _slot = api.jobs.load_reports.acquire(&access).await;
+    Ok(json_response(&json!(crate::settings::compare(&access).await?)))
+}
+
+fn diagnose(access: &Access, reported: Reported) -> Result<Report> {
     let config = access.config();
     let members = access.member_ports();
     let file = match &config.source {
@@ -74,7 +95,9 @@ fn diagnose(access: &Access) -> Result<Report> {
         let own = scope.spawn(own);
         (Evidence::gather(&request), own.join().ok().flatten())
     });
-    let mut report = Report::new(&evidence.map_err(Error::internal)?);
+    let mut evidence = evidence.map_err(Error::internal)?;
+    evidence.add_reported(reported);
+    let mut report = Report::new(&evidence);
     for finding in own.into_iter().flat_map(|own| own.problems) {
         // This server's own configuration has the right ports.
         if finding.check == "no-quorum" {
@@ -90,8 +113,5 @@ fn diagnose(access: &Access) -> Result<Report> {
     }
     report.findings.sort_by_key(|finding| finding.weight);
     report.looked_at.extend(file.map(|file| file.display().to_string()));
-    report
-        .not_seen
-        .push("the data files and the disks; run `oxkeeper doctor` on each server".into());
     Ok(report)
 }

@@ -77,6 +77,7 @@ pub(crate) fn routes() -> Routes {
         .route("GET /api/access/refusals", Capability(Administer, "access"), users::refusals)
         .route("GET /api/recipes", Client, recipe_search::find)
         .route("GET /api/doctor", Capability(Observe, "doctor"), diagnosis::get)
+        .route("GET /api/settings", Capability(Observe, "settings"), diagnosis::settings)
         .map(|router| {
             router
                 .layer(DefaultBodyLimit::max(BODY_MAX_BYTES))

@@ -1,12 +1,12 @@
 //! Asks all members for a report, in the caller's name.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use admin_types::query::Query;
 use admin_types::report::Report;
 use admin_types::slow::THRESHOLD_ROUTE;
 use client::Server;
-use futures_util::future::join_all;
 use ops::reports::incidents::by_own_clock;
 use ops::reports::load::{self, Answer, LoadError};
 use serde::de::IgnoredAny;
@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use crate::api::Api;
 use crate::api::error::Result;
 use crate::api::jobs::on_thread;
-use crate::members::forward;
+use crate::members::{forward, survey};
 use crate::{Access, MemberPort, RouteError};
 
 /// A member that takes longer is marked, and the others are shown.
@@ -44,27 +44,32 @@ impl Reports<'_> {
             Ok((access.load_report(&query)?, access.member_ports()))
         })
         .await?;
-        Ok(join_all(members.iter().map(|member| self.ask(member, &own))).await)
+        let members = BTreeMap::from_iter(members.iter().map(|member| (member.id, member)));
+        let ids = Vec::from_iter(members.keys().copied());
+        let reports = survey::ask_each(self.access, &ids, |id| self.ask(members[&id], &own)).await;
+        let answers = members.values().zip(reports).map(|(member, report)| Answer {
+            id: Some(member.id),
+            address: address_of(member),
+            report: report.unwrap_or_else(|silent| Err(format!("it {silent}"))),
+        });
+        Ok(answers.collect())
     }
 
-    async fn ask(&self, member: &MemberPort, own: &Report) -> Answer {
-        let host = member.host.clone();
-        let address = member.port.map_or(host.clone(), |port| Server { host, port }.to_string());
+    async fn ask(&self, member: &MemberPort, own: &Report) -> Result<Report, String> {
         let report = if member.is_own { Ok(own.clone()) } else { self.forward(member).await };
         let report = match report {
             Err(error) if forward::needs_client_port(&error) && member.port.is_some() => {
-                self.ask_client_port(member, &address).await
+                self.ask_client_port(member, &address_of(member)).await
             }
             report => report.map_err(|error| error.message()),
         };
-        let report = report.and_then(|report| {
+        report.and_then(|report| {
             if report.server == member.id {
                 Ok(report)
             } else {
                 Err(format!("server {} answers at this address", report.server))
             }
-        });
-        Answer { id: Some(member.id), address, report }
+        })
     }
 
     async fn forward(&self, member: &MemberPort) -> Result<Report, RouteError> {
@@ -96,4 +101,9 @@ impl Reports<'_> {
             Err(_) => Err(format!("no answer within {} s", TIMEOUT.as_secs())),
         }
     }
+}
+
+fn address_of(member: &MemberPort) -> String {
+    let host = member.host.clone();
+    member.port.map_or(host.clone(), |port| Server { host, port }.to_string())
 }

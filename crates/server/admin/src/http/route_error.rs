@@ -84,6 +84,12 @@ impl From<history::Error> for RouteError {
     }
 }
 
+impl From<tokio::task::JoinError> for RouteError {
+    fn from(error: tokio::task::JoinError) -> Self {
+        RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, error)
+    }
+}
+
 impl From<io::Error> for RouteError {
     fn from(error: io::Error) -> Self {
         RouteError::new(StatusCode::INTERNAL_SERVER_ERROR, error)

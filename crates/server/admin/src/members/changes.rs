@@ -10,14 +10,13 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use membership::{ChangeRules, View};
-use peer::Peer;
 use proto::{ErrorCode, Id, Reconfig, ServerId, Zxid};
 use rbac::Capability;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use server::control::{Grant, ServerHandle, super_id};
+use server::control::{Grant, ServerHandle, TransferFailure, super_id};
 use tracing::info;
-use zab::{TransferError, ZabState};
+use zab::TransferError;
 
 use crate::authorization::access::Access;
 use crate::authorization::routes::Requirement;
@@ -182,38 +181,16 @@ fn refusal(code: ErrorCode) -> RouteError {
     RouteError::new(status, text).with("code", code.name())
 }
 
-/// The established leader and its epoch.
-fn leader_of(peer: &Peer, me: ServerId) -> Option<(ServerId, u32)> {
-    let member = peer.member().filter(|member| member.zab_state() == ZabState::Broadcast)?;
-    Some((member.learner().map_or(me, |(_, leader)| leader), member.current_epoch().0))
-}
-
 fn transfer(server: &ServerHandle, target: Option<ServerId>) -> Result<Value, RouteError> {
-    let me = server.config().ensemble.my_id.unwrap_or(ServerId(0));
-    let refuse = |why: TransferError| {
-        let status = match why {
-            TransferError::NoLeader | TransferError::Busy => StatusCode::SERVICE_UNAVAILABLE,
+    let (previous, leader) = server.transfer_leader(target).map_err(|failure| {
+        let status = match failure {
+            TransferFailure::Refused {
+                why: TransferError::NoLeader | TransferError::Busy, ..
+            } => StatusCode::SERVICE_UNAVAILABLE,
             _ => StatusCode::CONFLICT,
         };
-        let whom = target.map_or("the successor".to_owned(), |id| format!("server {id}"));
-        RouteError::new(status, format!("{whom} cannot take over: {why}"))
-    };
-    let before = server.query_core(move |peer| leader_of(peer, me)).flatten();
-    let (previous, epoch) = before.ok_or_else(|| refuse(TransferError::NoLeader))?;
-    if target == Some(previous) {
-        return Ok(json!({ "leader": previous.0, "previous": previous.0 }));
-    }
-    server.request_transfer(target);
-    let outcome = server.poll_core(CHANGE_TIMEOUT, move |peer| {
-        let next = leader_of(peer, me).filter(|(_, now)| *now > epoch);
-        next.map(|(leader, _)| Ok(leader)).or_else(|| peer.member()?.transfer_failure().map(Err))
-    });
-    let leader = outcome.unwrap_or(Err(TransferError::NoLeader)).map_err(refuse)?;
-    if leader == previous || target.is_some_and(|target| target != leader) {
-        let text =
-            format!("the transfer has failed, and server {leader} was elected; see the logs");
-        return Err(RouteError::new(StatusCode::CONFLICT, text));
-    }
+        RouteError::new(status, failure)
+    })?;
     Ok(json!({ "leader": leader.0, "previous": previous.0 }))
 }
 

@@ -32,7 +32,8 @@ use crate::http::endpoint::BUFFER_MAX_BYTES;
 use crate::http::route_error::{RouteError, json_response};
 
 /// The routes that a member serves to another: those about what only it knows.
-pub(crate) const ROUTES: [&str; 12] = [
+pub(crate) const ROUTES: [&str; 13] = [
+    admin_types::examination::ROUTE,
     admin_types::query::ROUTE,
     admin_types::slow::THRESHOLD_ROUTE,
     admin_types::settings::ROUTE,

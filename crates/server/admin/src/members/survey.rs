@@ -10,7 +10,8 @@ use futures_util::FutureExt;
 use futures_util::future::select_ok;
 use ops::survey::{self, Answers, AskError, DEADLINE_IF_HEARD, ServerState};
 use proto::Zxid;
-use server::control::{MemberPort, ServerHandle};
+use serde::de::DeserializeOwned;
+use server::control::{Entrance, MemberPort, ServerHandle};
 use tokio::task::{JoinError, spawn_blocking};
 
 use super::forward;
@@ -28,14 +29,24 @@ pub(crate) async fn survey(
     caller: Option<&Access>,
 ) -> Result<Survey, JoinError> {
     let handle = server.clone();
-    let (own, ports) = spawn_blocking(move || (handle.standing(), handle.member_ports())).await?;
+    let ports = spawn_blocking(move || handle.member_ports()).await?;
     let forwarded = caller.map(forward::others).unwrap_or_default();
-    let ask = |port: &MemberPort| {
-        let caller = caller.filter(|_| forwarded.contains(&port.id));
-        (Some(port.id), ask(port.clone(), &own, caller))
+    let ask_all = async |ports: Vec<MemberPort>| {
+        let handle = server.clone();
+        let own = spawn_blocking(move || handle.standing()).await?;
+        let ask = |port: &MemberPort| {
+            let caller = caller.filter(|_| forwarded.contains(&port.id));
+            (Some(port.id), ask(port.clone(), &own, caller))
+        };
+        let answers = survey::ask_all(ports.iter().map(ask).collect()).await;
+        Ok::<Answers, JoinError>(ports.iter().map(|port| port.id).zip(answers).collect())
     };
-    let answers = survey::ask_all(ports.iter().map(ask).collect()).await;
-    let mut answers: Answers = ports.iter().map(|port| port.id).zip(answers).collect();
+    let mut answers = ask_all(ports.clone()).await?;
+    if survey::is_outdated(&answers) {
+        let mut again = ports.clone();
+        again.retain(|port| answers[&port.id].is_ok());
+        answers.extend(ask_all(again).await?);
+    }
     // A guessed port that is silent says nothing about its member, unless the election port is too.
     for port in ports.iter().filter(|port| port.is_guess && !forwarded.contains(&port.id)) {
         answers.entry(port.id).and_modify(|answer| {
@@ -50,6 +61,40 @@ pub(crate) async fn survey(
         member.is_silent = matches!(answer, Some(Err(AskError::Unreachable { .. })));
     }
     Ok(survey)
+}
+
+/// The results of `ask` for each of `ids`, without a long wait for a silent member.
+pub(crate) async fn ask_each<F: Future>(
+    caller: &Access,
+    ids: &[i64],
+    ask: impl Fn(i64) -> F,
+) -> Vec<Result<F::Output, AskError>> {
+    let list = async { Some(survey(caller.server(), Some(caller)).await.ok()?.list) };
+    survey::ask_each(ids, ask, list).await
+}
+
+/// The answer of each other member to a GET of `route`, or why there is none. A member that asks
+/// gets no answers, so that a question does not go round.
+pub(crate) async fn ask_others<T: DeserializeOwned>(
+    caller: &Access,
+    route: &str,
+) -> Vec<(i64, Result<T, String>)> {
+    let server = caller.server();
+    if caller.entrance() == Entrance::Member || !server.config().is_distributed() {
+        return Vec::new();
+    }
+    let list = server.status().members();
+    let ids = Vec::from_iter(list.members.keys().map(|id| id.0).filter(|id| *id != server.id()));
+    let answers = ask_each(caller, &ids, |id| forward::report(caller, id, route, None)).await;
+    let explained = answers.into_iter().map(|answer| match answer {
+        Ok(Ok(report)) => Ok(report),
+        Ok(Err(error)) if error.status == StatusCode::NOT_FOUND => {
+            Err("it is Apache ZooKeeper or an older Oxkeeper, which do not tell this".to_owned())
+        }
+        Ok(Err(error)) => Err(error.message()),
+        Err(error) => Err(format!("it {error}")),
+    });
+    ids.iter().copied().zip(explained).collect()
 }
 
 /// The list with this server alone, for another member that asks.

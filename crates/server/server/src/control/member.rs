@@ -1,4 +1,4 @@
-//! The server as a member of an ensemble: its role, leader transfers and reconfiguration.
+//! The server as a member of an ensemble: its role and reconfiguration.
 
 use std::io;
 use std::sync::PoisonError;
@@ -8,15 +8,11 @@ use std::time::Duration;
 
 use peer::{Input, Reconfigure};
 use proto::{ErrorCode, Id, Reconfig, ServerId};
-use tracing::info;
 use zab::leader::LearnerView;
-use zab::{Epoch, ServerState, ZabState, member};
+use zab::{Epoch, ServerState, ZabState};
 
 use crate::control::{ForwardError, HttpCaller, MemberStream, ServerHandle};
 use crate::observe::events::{EventType, Level};
-
-/// How long a stop waits for the leader transfer: a little more than the leader's own limits.
-const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A copy of an ensemble member's state, for monitoring.
 #[derive(Debug)]
@@ -105,26 +101,6 @@ impl ServerHandle {
     /// Adds to the timeline that the ensemble has no quorum.
     pub fn record_outage(&self, message: &str) {
         self.events().record(EventType::Election, Level::Error, message);
-    }
-
-    /// Asks the leader to hand over to `target` or to a voter of its choice, and does not wait.
-    pub fn request_transfer(&self, target: Option<ServerId>) {
-        self.post(Input::Member(member::Input::Transfer { target, is_leaving: false }));
-    }
-
-    /// Lets a follower take over if this server leads. It takes no other role afterwards.
-    pub(crate) fn hand_over_before_stop(&self) {
-        if self.member().is_none_or(|member| member.leading.is_none()) {
-            return;
-        }
-        self.post(Input::Member(member::Input::Transfer { target: None, is_leaving: true }));
-        let failure = self.poll_core(STOP_TIMEOUT, |peer| {
-            let member = peer.member()?;
-            (!member.is_transferring()).then(|| member.leader().and(member.transfer_failure()))
-        });
-        if let Some(Some(why)) = failure {
-            info!("Stopping without a leader transfer: {why}");
-        }
     }
 
     /// Changes the server list as a client with `ids` would. `None` if there is no outcome in time.

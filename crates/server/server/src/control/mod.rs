@@ -11,6 +11,7 @@ mod member_tls;
 pub(crate) mod monitoring;
 mod preferred_leader;
 mod reload;
+mod transfer;
 mod version;
 
 pub use self::handle::ServerHandle;
@@ -32,6 +33,7 @@ pub use zab::ZabState;
 
 // The other members.
 pub use self::monitoring::member_ports::MemberPort;
+pub use self::transfer::TransferFailure;
 pub use quorum_net::{ForwardError, MemberStream};
 
 // Metrics.

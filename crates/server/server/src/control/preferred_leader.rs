@@ -39,7 +39,8 @@ pub(crate) fn prefer_leaders(server: &ServerHandle) {
                 Info,
                 "Handing the leadership to server {target}, which oxkeeper.preferredLeaders names"
             );
-            server.request_transfer(Some(target));
+            // A failure is in the timeline, and the next attempt waits longer.
+            let _ = server.transfer_leader(Some(target));
         }
     });
 }

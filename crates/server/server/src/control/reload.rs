@@ -1,5 +1,7 @@
 //! Shows the running settings, and applies the reloadable ones of a changed file.
 
+use std::sync::atomic::AtomicU32;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use admin_types::settings::{Reloaded, Report, Setting, State};
@@ -17,15 +19,20 @@ const UNIFIED_PORT: &str = "client.portUnification";
 const SET_BY_COMMAND: &str = "an administrator's command";
 
 /// The settings as they are in force.
-pub(super) struct Running(Mutex<Effective>);
+pub(super) struct Running {
+    values: Mutex<Effective>,
+    /// Of those that should be alike. Monitoring must not wait for a reload that reads its file.
+    checksum: AtomicU32,
+}
 
 impl Running {
     pub(super) fn new(config: &Config) -> Self {
-        Running(Mutex::new(config.effective()))
+        let values = config.effective();
+        Running { checksum: checksum_of(&values).into(), values: Mutex::new(values) }
     }
 
     fn lock(&self) -> MutexGuard<'_, Effective> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.values.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -33,6 +40,15 @@ impl ServerHandle {
     /// The values of the settings that a reload changes.
     pub fn reloadable(&self) -> Arc<Reloadable> {
         self.shared.live.get()
+    }
+
+    /// A number that is equal on members that agree in the settings that should be alike.
+    pub(crate) fn settings_checksum(&self) -> u32 {
+        let mut hasher = crc32fast::Hasher::new_with_initial(self.running.checksum.load(Relaxed));
+        for (_, text) in config::of_server_list(&self.status().members()) {
+            hasher.update(text.as_bytes());
+        }
+        hasher.finalize()
     }
 
     /// Records that a command has changed a reloadable setting.
@@ -71,6 +87,7 @@ impl ServerHandle {
                 in_force.insert(key, value);
             }
         }
+        self.running.checksum.store(checksum_of(&in_force), Relaxed);
         self.shared.live.overrides().clear();
         for Setting { key, value, pending, .. } in &applied {
             info!("Reloaded {key}: {value} is now {}", pending.as_deref().unwrap_or_default());
@@ -183,6 +200,15 @@ impl ServerHandle {
         ];
         self.config().ensemble.reconfig_enabled && KEYS.contains(&key)
     }
+}
+
+/// Without the server list, which a reconfiguration changes. A secret counts only as set or unset.
+fn checksum_of(values: &Effective) -> u32 {
+    let is_counted = |key: &str| keys::harm_of_difference(key).is_some() && !key.ends_with(".N");
+    let counted = values.iter().filter(|(key, _)| is_counted(key));
+    let lines: String =
+        counted.map(|(key, value)| format!("{key}={}\n", value.shown(key))).collect();
+    crc32fast::hash(lines.as_bytes())
 }
 
 /// An edit moves the lines below it, which does not make their warnings new.

@@ -1,5 +1,6 @@
 //! The thread that answers four-letter words, with the short answers.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -15,6 +16,19 @@ use crate::observe::java_format;
 use crate::status::Mode;
 
 const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests";
+
+impl ServerHandle {
+    /// The answers that a diagnosis reads, by word, whatever the whitelist allows. It blocks.
+    pub fn state_words(self: &Arc<Self>) -> BTreeMap<String, String> {
+        let words = FourLetterThread::new(self.clone());
+        let mut answers = BTreeMap::from([("srvr".to_owned(), words.detailed_state(false))]);
+        if self.status().is_serving() {
+            let answer = |word: Word| (word.name().to_owned(), words.answer_serving(word, false));
+            answers.extend([Word::Mntr, Word::Conf, Word::Hash].map(answer));
+        }
+        answers
+    }
+}
 
 /// The thread that answers four-letter words.
 pub(crate) struct FourLetterThread {

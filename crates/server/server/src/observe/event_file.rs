@@ -7,17 +7,20 @@
 //! Invariant: only one thread writes the file, and it holds no lock meanwhile.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use admin_types::events::Event;
 use serde::{Deserialize, Serialize};
 use storage::vfs::{OsVfs, Vfs};
 use tracing::warn;
 
-use super::events::{Events, Numbered};
+use super::events::{EventType, Events, Level, Numbered};
+use crate::clock::Clock;
 
 const FILE_NAME: &str = "oxkeeper.events";
 const VERSION: u32 = 1;
@@ -30,6 +33,9 @@ const WRITE_PAUSE: Duration = Duration::from_millis(10);
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// How long a server that exits waits for a disk that may hang.
 const CLOSE_WAIT_MAX: Duration = Duration::from_millis(500);
+/// The last events of a run, unless it crashes.
+const STOPPED: &str = "Stopped on request";
+const FAILED: &str = "Stopped by a fatal error: ";
 const COPY_MARK: &str = "Before this data directory was copied: ";
 
 #[derive(Serialize, Deserialize)]
@@ -86,6 +92,44 @@ impl EventFile {
             );
         }
         file
+    }
+
+    /// Adds an event to the file of a stopped server.
+    pub(crate) fn record_offline(dir: &Path, server: i64, message: &str) {
+        let file = EventFile::load(dir, server, Arc::new(Events::new(Clock::start())));
+        file.events.record(EventType::Repair, Level::Warning, message);
+        if let Err(error) = file.save(None) {
+            warn!("Cannot write {}: {error}. The timeline lacks this change", file.path.display());
+        }
+    }
+
+    /// Records the start of a run, and before that the crash of the previous one.
+    pub(crate) fn record_start(&self, version: &str) {
+        let earlier = self.events.list(self.server);
+        let is_start = |event: &Event| event.kind == EventType::Start.name();
+        let is_end = |event: &Event| event.message == STOPPED || event.message.starts_with(FAILED);
+        let last = earlier.iter().rev().find(|event| is_start(event) || is_end(event));
+        // The original of a copied directory may still run.
+        if last.is_some_and(|last| is_start(last) && !last.message.starts_with(COPY_MARK)) {
+            let message = "The previous run has recorded no stop: it has crashed, was killed, or has lost its host";
+            self.events.record(EventType::Start, Level::Warning, message);
+        }
+        self.events.record(
+            EventType::Start,
+            Level::Info,
+            format_args!("Started version {version}"),
+        );
+    }
+
+    /// Records how this run ends, and saves the file.
+    pub(crate) fn close(&self, failure: Option<&dyn Display>) {
+        match failure {
+            Some(why) => {
+                self.events.record(EventType::Role, Level::Error, format_args!("{FAILED}{why}"))
+            }
+            None => self.events.record(EventType::Role, Level::Info, STOPPED),
+        }
+        self.flush();
     }
 
     fn restore(&self) -> io::Result<()> {
@@ -155,7 +199,7 @@ impl EventFile {
     }
 
     /// Has the last events written, and waits briefly for that.
-    pub(crate) fn close(&self) {
+    fn flush(&self) {
         let mut writer = self.writer();
         if *writer == Writer::Running {
             *writer = Writer::Closing;
@@ -220,8 +264,6 @@ impl EventFile {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clock::Clock;
-    use crate::observe::events::{EventType, Level};
 
     const FORMAT_1: &str = include_str!("../../tests/fixtures/oxkeeper.events.1");
 

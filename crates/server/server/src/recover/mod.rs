@@ -19,6 +19,7 @@ pub use self::plan::{Plan, Refusal, Source};
 pub use self::survivor::Survivor;
 use crate::ensemble::Topology;
 use crate::epoch_clock;
+use crate::observe::event_file::EventFile;
 use crate::pipeline::recovery;
 use crate::settings;
 use crate::start::StartError;
@@ -50,8 +51,18 @@ impl<'a> DataLoss<'a> {
     pub fn accept(self) -> Result<Option<Accepted>, StartError> {
         drop(self.lock);
         let (files, _lock) = lock_files(self.config, Arc::new(OsVfs))?;
-        Ok(files.accept_data_loss(self.config.is_distributed())?)
+        let accepted = files.accept_data_loss(self.config.is_distributed())?;
+        if let Some(Accepted { last, cause, .. }) = &accepted {
+            record(self.config, &format!("A loss of data was accepted, after {last}: {cause}"));
+        }
+        Ok(accepted)
     }
+}
+
+/// Adds to the timeline of the stopped server.
+fn record(config: &Config, message: &str) {
+    let id = config.ensemble.my_id.filter(|_| config.is_distributed()).map_or(0, |id| id.0);
+    EventFile::record_offline(&settings::data_dirs(config).snap_dir(), id, message);
 }
 
 fn lock_files(config: &Config, vfs: Arc<dyn Vfs>) -> Result<(Files, DirsLock), DirsError> {
@@ -139,6 +150,19 @@ impl<'a> Survey<'a> {
         }
         let Config { ensemble, data_dir, .. } = self.config;
         let written = StoredList::recovered(ensemble, plan.list.clone()).write(data_dir);
-        Ok(written.map_err(storage::Error::write("write", &StoredList::path(data_dir), 0))?)
+        written.map_err(storage::Error::write("write", &StoredList::path(data_dir), 0))?;
+        let source = match plan.source {
+            Source::ThisServer => self.me,
+            Source::Recovered(server) => server,
+        };
+        let voters =
+            Vec::from_iter(plan.list.voters().map(|voter| voter.id.to_string())).join(", ");
+        let message = format!(
+            "The ensemble was recovered with the history of server {source}, in epoch {}. The voters \
+             are {voters}",
+            plan.recovery.epoch()
+        );
+        record(self.config, &message);
+        Ok(())
     }
 }

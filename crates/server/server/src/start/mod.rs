@@ -32,7 +32,6 @@ use crate::failure::{Failure, FailureSink, guarded};
 use crate::four_letter::FourLetterThread;
 use crate::observe::audit;
 use crate::observe::event_file::EventFile;
-use crate::observe::events::{EventType, Level};
 use crate::pipeline::{CoreHandle, recovery};
 use crate::settings;
 use crate::shared::Shared;
@@ -104,11 +103,7 @@ impl Server {
         let event_file =
             Arc::new(EventFile::load(&dirs.snap_dir(), server_id, shared.events.clone()));
         let failures = failure_sink(event_file.clone(), on_failure);
-        shared.events.record(
-            EventType::Start,
-            Level::Info,
-            format_args!("Started version {}", version.full()),
-        );
+        event_file.record_start(&version.full());
         let port =
             |address: Option<SocketAddr>| address.map_or(-1, |address| i32::from(address.port()));
         let polls = polls(&shared.config).map_err(poll_error)?;
@@ -235,8 +230,7 @@ impl Server {
         audit::stopping(&self.shared.config);
         stop_io(&self.shared, &self.clients, self.io);
         self.pipeline.stop();
-        self.shared.events.record(EventType::Role, Level::Info, "Stopped on request");
-        self.event_file.close();
+        self.event_file.close(None);
     }
 }
 
@@ -246,7 +240,7 @@ fn failure_sink(
     on_failure: impl Fn(Failure) + Send + Sync + 'static,
 ) -> FailureSink {
     FailureSink::new(move |failure| {
-        event_file.close();
+        event_file.close(Some(&failure));
         on_failure(failure);
     })
 }

@@ -15,6 +15,7 @@ use crate::clients::Clients;
 use crate::ensemble::{History, Links, Topology, ViewStore};
 use crate::epoch_clock;
 use crate::failure::{FailureSink, guarded};
+use crate::observe::events::log_event;
 use crate::pipeline::{
     Core, CoreHandle, DurableZxid, LogMessage, LogThread, MemberLog, Outputs, QuorumSink,
     SnapshotThread, recovery,
@@ -66,6 +67,15 @@ impl PipelineBuilder {
         };
         let restored = recovery::share(&self.shared, loaded, started.elapsed());
         self.shared.memory.update_tree(&self.shared.tree());
+        if restored_epoch.is_some() {
+            log_event!(
+                self.shared.events,
+                Repair,
+                Warning,
+                "This server starts on data that was restored from a backup, with {} nodes",
+                self.shared.tree().node_count()
+            );
+        }
         let fresh_epoch = restored_epoch.map(epoch_clock::fresh_epoch);
         match topology {
             None => self.start_standalone(restored, disk, fresh_epoch),

@@ -67,6 +67,7 @@ const ADDITIONS: &[&str] = &[
     "zk_linearizable_reads",
     "zk_read_barrier",
     "zk_server_id",
+    "zk_settings_checksum",
     "server_role",
     "follower_lag",
     "zk_watch_replays",

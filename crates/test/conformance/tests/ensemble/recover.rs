@@ -74,6 +74,8 @@ fn one_survivor_outlasts_the_old_majority_and_grows_again() {
     fs::remove_file(&list).unwrap();
     recover(&ensemble, B, "--yes --json", 0, r#""voters":[1]"#);
     recover(&ensemble, B, "--yes", 0, "recovered already");
+    let events = fs::read_to_string(version_2(&ensemble, B).join("oxkeeper.events")).unwrap();
+    assert!(events.contains("was recovered with the history of server 1"), "{events}");
 
     for id in [A, C] {
         ensemble.start(id).unwrap();

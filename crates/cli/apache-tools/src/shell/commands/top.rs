@@ -1,13 +1,12 @@
 //! The state of all servers at a glance, from the four-letter word `srvr`.
 
 use std::io::IsTerminal;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use client::Server;
 use net::Srvr;
+use ops::survey::{self, ServerState};
 use serde_json::json;
-use tls::rustls::ClientConfig;
 
 use super::{Context, number};
 use crate::commons_cli::Arguments;
@@ -35,18 +34,18 @@ pub(super) async fn top(cx: &Context<'_>, args: &Arguments) -> Outcome {
         if round > 0 {
             tokio::time::sleep(interval).await;
         }
-        let asked: Vec<_> =
-            rows.iter().map(|row| query(row.server.clone(), cx.port.tls.clone())).collect();
-        let mut answers = Vec::new();
-        for answer in asked {
-            answers.push(answer.await.ok().flatten());
-        }
+        let ask = async |server: Server| {
+            let answer = survey::ask_word(&server, "srvr", TIMEOUT, cx.port.tls.clone()).await;
+            answer.map(ServerState::parse)
+        };
+        let answers =
+            survey::ask_all(rows.iter().map(|row| (None, ask(row.server.clone()))).collect()).await;
         if clears {
             cx.console.part(CLEAR);
         }
         cx.console.line(HEADER);
         for (row, answer) in rows.iter_mut().zip(answers) {
-            row.show(cx, answer);
+            row.show(cx, answer.ok().map(|state| state.text));
         }
     }
     Ok(())
@@ -106,14 +105,4 @@ impl Row {
         let (then, before) = last.filter(|(_, before)| *before <= received)?;
         Some((received - before) as f64 / now.duration_since(then).as_secs_f64())
     }
-}
-
-/// Sends `srvr` on a blocking thread.
-fn query(
-    server: Server,
-    tls: Option<Arc<ClientConfig>>,
-) -> tokio::task::JoinHandle<Option<String>> {
-    tokio::task::spawn_blocking(move || {
-        net::ask_word_with(&server.host, server.port, "srvr", TIMEOUT, tls).ok()
-    })
 }

@@ -74,6 +74,7 @@ fn read_member(server: &ServerHandle, readings: &mut Readings) {
     let voters: Vec<i64> = membership.voters().map(|member| member.id.0).collect();
     let mut put = |name, value: i64| readings.push((name, Reading::Gauge(Number::Whole(value))));
     put("quorum_size", voters.len() as i64);
+    put("settings_checksum", server.settings_checksum().into());
     put("data_repairs", server.stats().data_repairs.load(Relaxed) as i64);
     put("data_needs_repair", i64::from(!member.is_trusted));
     put("is_starved", i64::from(member.is_starved));

@@ -1,30 +1,24 @@
-//! Asks all members of the ensemble at once: the named ones, and through one of them the others. A
-//! member that cannot be reached that way, such as one of an earlier release, is asked directly.
-
-mod forwards;
+//! Asks all members of the ensemble for a report: the named ones, and through one of them the
+//! others. A member that cannot be reached that way, as with SASL or Java, is then asked directly.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use admin_types::query::{Query, Topic};
-use admin_types::report::Member;
+use admin_types::report::{Member, Report};
 use client::{Client, Server};
 use command_line::{
     CLEANUP_TIMEOUT, ClientPort, Connection, Failure, Output, Target, parse_servers,
 };
 use futures_util::future::join_all;
-use futures_util::stream::{FuturesUnordered, StreamExt};
-use ops::admin_port::{AdminClient, Url, server_name};
+use ops::admin_port::{self, AdminClient, Method, Url, server_name, through};
 use ops::reports::load::{Answer, LoadError};
-use ops::reports::source::{Question, Source};
+use ops::reports::source::{NO_ROUTE, Question, Source};
+use ops::survey::{AskError, DEADLINE, ask_each, at_once};
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use self::forwards::{Forwards, has_reported};
-
-/// After this time without its report, a member is asked the other way too.
-const HEAD_START: Duration = Duration::from_millis(300);
 /// For finding the HTTP routes of a server.
 const ADMIN_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -50,6 +44,9 @@ struct Relay {
     address: String,
     routes: Option<(AdminClient, Url)>,
 }
+
+/// What the relay has got from a member. The outer error says that the member is silent.
+type Relayed = Result<Result<Report, String>, AskError>;
 
 /// A server to ask, or why it cannot be asked.
 struct Contact {
@@ -110,14 +107,8 @@ impl Ensemble {
         for address in self.named.clone() {
             contacts.push(self.client_port(&address));
         }
-        let (mut answers, mut forwards) = self.ask_named(contacts, question).await;
-        let _ = timeout(HEAD_START, forwards.finish()).await;
-        forwards.complete(&mut answers);
-        self.ask_directly(&mut answers, &mut forwards, question).await;
-        if answers.iter().any(|answer| answer.report.is_err()) {
-            forwards.finish().await;
-        }
-        forwards.complete(&mut answers);
+        let mut answers = self.ask_named(contacts, question).await;
+        self.ask_others(&mut answers, question).await;
         // Its load and its tree are of the past, and so are the roles by which it has admitted us.
         if question.query.topic == Topic::Load && self.admin.is_none() {
             for answer in &mut answers {
@@ -132,90 +123,116 @@ impl Ensemble {
         answers
     }
 
-    /// The answers of `contacts`, in their order. Soon after the first report, that server begins to
-    /// ask the members that are still missing.
-    async fn ask_named(
-        &self,
-        contacts: Vec<Contact>,
-        question: &Question,
-    ) -> (Vec<Answer>, Forwards) {
-        let order = Vec::from_iter(contacts.iter().map(|contact| contact.address.clone()));
-        let mut asking = FuturesUnordered::from_iter(
-            contacts.into_iter().map(|contact| self.ask_one(contact, question)),
-        );
-        let mut answers: Vec<Answer> = Vec::new();
-        while answers.iter().all(|answer| answer.report.is_err())
-            && let Some(answer) = asking.next().await
-        {
-            answers.push(answer);
-        }
+    /// The answers of `contacts`, in their order. Once a member has reported, the others are not
+    /// awaited long, because that one can ask them.
+    async fn ask_named(&self, contacts: Vec<Contact>, question: &Question) -> Vec<Answer> {
+        let addresses = Vec::from_iter(contacts.iter().map(|contact| contact.address.clone()));
+        let asks = contacts.into_iter().map(|contact| self.ask_one(contact, question));
+        let answers = at_once(asks.collect(), |answers| {
+            let mut reports = answers.iter().flatten().flat_map(|answer| &answer.report);
+            reports.any(|report| report.members.len() > 1).then_some(DEADLINE)
+        });
+        let or_late =
+            |(answer, address): (Option<Answer>, _)| answer.unwrap_or_else(|| late(address));
+        let answers = Vec::from_iter(answers.await.into_iter().zip(addresses).map(or_late));
         // A server without a quorum has no load, but it knows the members and can ask them.
-        if question.query.topic == Topic::Load
-            && answers.iter().all(|answer| answer.report.is_err())
-        {
+        if question.query.topic == Topic::Load && answers.iter().all(|it| it.report.is_err()) {
             let again = answers.into_iter().map(|answer| self.or_without_session(answer, question));
-            answers = join_all(again).await;
+            return join_all(again).await;
         }
-        while let Ok(Some(answer)) = timeout(HEAD_START, asking.next()).await {
-            answers.push(answer);
-        }
-        let (forwards, late) =
-            tokio::join!(self.forward(&answers, question), asking.collect::<Vec<_>>());
-        answers.extend(late);
-        answers.sort_by_key(|answer| order.iter().position(|address| *address == answer.address));
-        (answers, forwards)
+        answers
     }
 
-    /// Adds an answer for each member that has none, unless `forwards` get all their reports first.
-    async fn ask_directly(
-        &mut self,
-        answers: &mut Vec<Answer>,
-        forwards: &mut Forwards,
-        question: &Question,
-    ) {
+    /// Adds or replaces an answer for each member that has not reported.
+    async fn ask_others(&mut self, answers: &mut Vec<Answer>, question: &Question) {
+        let mut missing = members(answers);
+        missing.retain(|(member, _)| {
+            answers.iter().all(|answer| answer.id != Some(member.id) || answer.report.is_err())
+        });
+        let mut relayed = self.ask_through_relay(answers, &missing, question).await;
         // A named server that is down may be any of the members that seem to be missing.
         let mut unidentified = answers.iter().filter(|answer| answer.id.is_none()).count();
-        let mut contacts = Vec::new();
-        let mut ids = Vec::new();
-        let mut missing = members(answers);
-        missing.retain(|(member, _)| answers.iter().all(|answer| answer.id != Some(member.id)));
+        let mut direct = Vec::new();
         for (member, address) in missing {
-            let same = answers.iter_mut().find(|answer| Some(&answer.address) == address.as_ref());
-            match (same, address) {
-                (Some(same), _) if same.id.is_none() => same.id = Some(member.id),
-                (None, Some(address)) => {
-                    contacts.push(self.client_port(&address));
-                    ids.push(member.id);
+            let id = member.id;
+            let is_its = |answer: &mut Answer| {
+                answer.id == Some(id)
+                    || answer.id.is_none() && Some(&answer.address) == address.as_ref()
+            };
+            let named = answers.extract_if(.., is_its).last();
+            let was_late = named.as_ref().is_some_and(|named| named.report == late_report());
+            let known = named.as_ref().map(|named| named.address.clone()).or(address);
+            let (address, report) = match (relayed.remove(&id), known, named) {
+                (Some(Ok(Ok(report))), known, _) => (known.unwrap_or(member.host), Ok(report)),
+                // Without a relay, a named server that was only slow gets its full time now.
+                (None, Some(address), Some(_)) if was_late => {
+                    direct.push((id, self.client_port(&address), None));
+                    continue;
                 }
-                _ if unidentified > 0 => unidentified -= 1,
-                _ => answers.push(port_unknown(member.id, member.host)),
-            }
+                (relayed, _, Some(named)) => {
+                    (named.address, cause_of(relayed).map_or(named.report, Err))
+                }
+                (relayed, Some(address), None) => {
+                    direct.push((id, self.client_port(&address), relayed));
+                    continue;
+                }
+                (_, None, None) if unidentified > 0 => {
+                    unidentified -= 1;
+                    continue;
+                }
+                (relayed, None, None) => {
+                    (member.host, Err(cause_of(relayed).unwrap_or(PORT_UNKNOWN.to_owned())))
+                }
+            };
+            answers.push(Answer { id: Some(id), address, report });
         }
-        let direct = tokio::select! {
-            direct = self.ask_all(contacts, question) => direct,
-            () = forwards.reports_of(&ids) => return,
-        };
-        for (answer, id) in direct.into_iter().zip(ids) {
-            answers.push(match answer.id {
-                Some(other) if other & 0xff != id & 0xff => port_unknown(id, answer.address),
-                _ => Answer { id: Some(id), ..answer },
-            });
-        }
+        let asks = direct
+            .into_iter()
+            .map(|(id, contact, relayed)| self.ask_directly(id, contact, relayed, question));
+        answers.extend(join_all(asks).await);
     }
 
-    /// Starts asking for the reports that are still missing.
-    async fn forward(&self, answers: &[Answer], question: &Question) -> Forwards {
-        let mut forwards = Forwards::default();
-        let mut members = members(answers);
-        members.retain(|(member, _)| !has_reported(answers, member.id));
-        if !members.is_empty()
-            && let Some(relay) = self.relay(answers).await
-        {
-            for (member, address) in members {
-                forwards.ask(&relay, member, address, question);
-            }
-        }
-        forwards
+    /// Empty if no server passes requests on.
+    async fn ask_through_relay(
+        &self,
+        answers: &[Answer],
+        members: &[(Member, Option<String>)],
+        question: &Question,
+    ) -> BTreeMap<i64, Relayed> {
+        let relay = if members.is_empty() { None } else { self.relay(answers).await };
+        let Some((admin, url)) = &relay else { return BTreeMap::new() };
+        let ids = Vec::from_iter(members.iter().map(|(member, _)| member.id));
+        let ask = async |id| {
+            let source = Source::AdminPort(admin.clone(), through(url, id));
+            source.ask(server_name(url), question).await.report
+        };
+        let survey = async {
+            let response =
+                AdminClient::send(url, admin.request(Method::GET, url, "/members")).await;
+            admin_port::json(response.ok()?).await.ok()
+        };
+        ids.iter().copied().zip(ask_each(&ids, ask, survey).await).collect()
+    }
+
+    /// Asks a member at its client port. The relay may be the one that is cut off, so a member that
+    /// it has found silent is asked too, but briefly.
+    async fn ask_directly(
+        &self,
+        id: i64,
+        contact: Contact,
+        relayed: Option<Relayed>,
+        question: &Question,
+    ) -> Answer {
+        let address = contact.address.clone();
+        let limit = if matches!(relayed, Some(Err(_))) { DEADLINE } else { Duration::MAX };
+        let answer = timeout(limit, self.ask_one(contact, question)).await;
+        let answer = answer.unwrap_or_else(|_| late(address));
+        // A session tells only the low byte of the id.
+        let is_other = answer.id.is_some_and(|other| other & 0xff != id & 0xff);
+        let report = if is_other { Err(PORT_UNKNOWN.to_owned()) } else { answer.report };
+        // The direct attempt may only have lacked a login.
+        let report = report.map_err(|why| cause_of(relayed).unwrap_or(why));
+        Answer { id: Some(id), address: answer.address, report }
     }
 
     /// The routes of the first server that has reported.
@@ -267,10 +284,6 @@ impl Ensemble {
             self.connections.insert(address.to_owned(), connection);
         }
         Ok(self.connections[address].source.client())
-    }
-
-    async fn ask_all(&self, contacts: Vec<Contact>, question: &Question) -> Vec<Answer> {
-        join_all(contacts.into_iter().map(|contact| self.ask_one(contact, question))).await
     }
 
     async fn ask_one(&self, contact: Contact, question: &Question) -> Answer {
@@ -347,6 +360,18 @@ pub(crate) fn require_one(answers: &[Answer]) -> Result<(), Failure> {
     }
 }
 
-fn port_unknown(id: i64, address: String) -> Answer {
-    Answer { id: Some(id), address, report: Err(PORT_UNKNOWN.to_owned()) }
+fn late(address: String) -> Answer {
+    Answer { id: None, address, report: late_report() }
+}
+
+fn late_report() -> Result<Report, String> {
+    Err(format!("it {}", AskError::late()))
+}
+
+/// Why the relay has no report, unless the member only lacks the route.
+fn cause_of(relayed: Option<Relayed>) -> Option<String> {
+    match relayed? {
+        Ok(report) => report.err().filter(|why| why != NO_ROUTE),
+        Err(silent) => Some(format!("it {silent}")),
+    }
 }

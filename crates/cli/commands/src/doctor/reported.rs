@@ -1,0 +1,59 @@
+//! Asks a server, with the user's login, what it and the other members know.
+
+use std::time::Duration;
+
+use admin_types::examination::ROUTE;
+use admin_types::members::List;
+use command_line::{Failure, Target, block_on};
+use diagnosis::evidence::{Reported, Server};
+use ops::admin_port::is_client_port;
+use ops::reports::incidents::now_ms;
+use tokio::time::timeout;
+
+/// Empty if no server takes the login for an administrator's. The report then says what it lacks.
+pub(super) fn ask(login: &Target, servers: &[Server], limit: Duration) -> Reported {
+    // A configuration names the server on this machine, which needs no password.
+    let is_meant = |server: &&Server| server.is_named || server.is_local();
+    let servers = Vec::from_iter(servers.iter().filter(is_meant).filter(|it| !it.is_java()));
+    let Ok(target) = at_running(login, &servers) else { return Reported::default() };
+    let asking = async {
+        let client = timeout(limit, target.admin()).await.ok()?.ok()?;
+        let before_ms = now_ms();
+        let (list, examination) = tokio::join!(
+            timeout(limit, client.get_json::<List>("/members", &[])),
+            timeout(limit, client.get_json(ROUTE, &[]))
+        );
+        let examination = examination.ok().and_then(Result::ok);
+        // The admin port also answers a stranger, who cannot ask the other members.
+        let is_administrator = examination.is_some() || is_client_port(&client.urls()[0]);
+        let list = list.ok().and_then(Result::ok).filter(|it| is_administrator && !it.standalone);
+        Some(Reported {
+            list: list.unwrap_or_default(),
+            examination: examination.unwrap_or_default(),
+            asked_ms: (before_ms, now_ms()),
+        })
+    };
+    block_on(async { Ok(asking.await) }).ok().flatten().unwrap_or_default()
+}
+
+/// The login at those of `servers` that run.
+pub(super) fn at_running(login: &Target, servers: &[&Server]) -> Result<Target, Failure> {
+    // A guessed port gets no credentials while a named one can tell the members.
+    let running = || servers.iter().filter(|server| server.is_zookeeper() && !server.is_relayed);
+    let has_named = running().any(|server| server.is_named);
+    let asked = Vec::from_iter(running().filter(|server| server.is_named || !has_named));
+    if asked.is_empty() {
+        return Err(Failure::new("no server is running"));
+    }
+    let mut target =
+        login.at(&Vec::from_iter(asked.iter().map(|server| server.address())).join(","));
+    if asked.iter().all(|server| server.tls.is_some()) {
+        target = target.with_tls();
+    }
+    if target.reads_tls_pipe() {
+        return Err(Failure::new(
+            "they need a second reading of a named pipe; use regular TLS files",
+        ));
+    }
+    Ok(target)
+}

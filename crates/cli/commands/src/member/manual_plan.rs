@@ -1,0 +1,150 @@
+//! The steps of a change of members by rolling restarts, for an ensemble without `reconfigEnabled`.
+//!
+//! A rolling restart may change the voters by one server only, so that the old and the new quorums
+//! overlap.
+
+use admin_types::members::{List, Member};
+
+use super::change::{Change, join};
+use super::new_server::NewServer;
+
+/// The steps in their order. `address` has the options that name the ensemble.
+pub(super) fn steps(change: &Change, list: &List, address: &str) -> Vec<String> {
+    let mut plan = Plan { members: list.members.clone(), leader: list.leader, steps: Vec::new() };
+    let leaving = change.leaving.and_then(|id| list.member(id));
+    let is_absent = |member: &&Member| !member.is_up() && Some(member.id) != change.leaving;
+    for id in list.members.iter().filter(is_absent).map(|member| member.id) {
+        plan.steps.push(format!(
+            "Server {id} is not healthy. Start or mend it, and run `oxkeeper member wait-healthy \
+             {id} {address}`. If it is lost, replace or remove it first"
+        ));
+    }
+    match (&change.joining, leaving) {
+        // With a further voter, the survivors could not restart without a loss of the quorum.
+        (Some(new), Some(old)) if old.id == new.id || needs_old_id(new, old) => {
+            plan.take_over(new, old, address);
+        }
+        (new, old) => {
+            let new_address = new.as_ref().map(address_of);
+            if let Some(new) = new.as_ref().filter(|new| list.member(new.id).is_none()) {
+                plan.add(new, old);
+            }
+            if let Some(old) = old {
+                plan.remove(old, new_address.as_deref().unwrap_or(address));
+            }
+        }
+    }
+    plan.steps
+}
+
+fn needs_old_id(new: &NewServer, old: &Member) -> bool {
+    old.voter && !old.is_up() && !new.stays_observer
+}
+
+/// Only the new server has the new list from the start, so only it can ask every member.
+fn address_of(new: &NewServer) -> String {
+    format!("--servers {}", new.client_address())
+}
+
+struct Plan {
+    /// The server list after the steps so far.
+    members: Vec<Member>,
+    leader: Option<i64>,
+    steps: Vec<String>,
+}
+
+impl Plan {
+    fn take_over(&mut self, wanted: &NewServer, old: &Member, address: &str) {
+        let (id, new) = (old.id, wanted.with_id(old.id));
+        let check = format!("Run `oxkeeper member ok-to-stop {id} --wait {address}`. Then stop");
+        let stop = if old.is_up() { &check } else { "Stop" };
+        self.steps.push(format!("{stop} server {id}, and keep it from ever starting again"));
+        if wanted.id != id {
+            self.steps.push(format!(
+                "Give the new server the old id {id} instead of {}. With another id, the restart of \
+                 a survivor could interrupt the service",
+                wanted.id
+            ));
+        }
+        let line = new.line(!new.stays_observer);
+        self.steps.push(format!(
+            "Put the line {line} into zoo.cfg on every server, in place of the old one. Restart none yet"
+        ));
+        self.start(&new);
+        self.members.retain(|member| member.id != id);
+        let voters = self.voters() + usize::from(!new.stays_observer);
+        self.restart(can_spare_one(voters, 0), None, &address_of(&new));
+    }
+
+    fn add(&mut self, new: &NewServer, leaving: Option<&Member>) {
+        let line = new.line(!new.stays_observer);
+        self.steps
+            .push(format!("Put the line {line} into zoo.cfg on every server. Restart none yet"));
+        self.start(new);
+        let dead = leaving.filter(|old| !old.is_up());
+        let dead_voters = usize::from(dead.is_some_and(|old| old.voter));
+        let is_smooth = can_spare_one(self.voters(), dead_voters);
+        self.restart(is_smooth, dead.map(|old| old.id), &address_of(new));
+        self.members.push(Member { id: new.id, voter: !new.stays_observer, ..Member::default() });
+    }
+
+    fn remove(&mut self, old: &Member, address: &str) {
+        let id = old.id;
+        let was_smooth = can_spare_one(self.voters(), usize::from(old.voter && !old.is_up()));
+        self.members.retain(|member| member.id != id);
+        // A restarted server follows no leader that is missing from its list.
+        let successor = self.members.iter().find(|member| member.voter).map(|member| member.id);
+        if let Some(successor) = successor.filter(|_| old.voter && old.is_up()) {
+            let leader =
+                *self.leader.insert(self.leader.filter(|it| *it != id).unwrap_or(successor));
+            self.steps.push(format!(
+                "Server {id} must not lead. Run `oxkeeper member transfer-leader {leader} {address}`"
+            ));
+        }
+        self.steps.push(format!("Remove the line server.{id} from zoo.cfg on every other server"));
+        self.restart(was_smooth && can_spare_one(self.voters(), 0), None, address);
+        self.steps.push(format!("Stop server {id}, and keep it from ever starting again"));
+    }
+
+    fn start(&mut self, new: &NewServer) {
+        let address = new.client_address();
+        let (host, port) = address.rsplit_once(':').unwrap_or_default();
+        let host = host.trim_matches(['[', ']']);
+        self.steps.push(format!(
+            "On the new host, write {id} to myid in an empty dataDir. Start server {id} with the same \
+             settings as the others: a copy of their zoo.cfg, and their -D flags. Wait until \
+             `oxkeeper 4lw {host} {port} srvr` shows its Mode",
+            id = new.id
+        ));
+    }
+
+    /// One step for each member but `skipped`. The leader is last, so that it changes only once.
+    fn restart(&mut self, is_smooth: bool, skipped: Option<i64>, address: &str) {
+        let mut ids = Vec::from_iter(self.members.iter().map(|member| member.id));
+        ids.retain(|id| Some(*id) != skipped);
+        ids.sort_by_key(|id| Some(*id) == self.leader);
+        if !is_smooth {
+            self.steps.push(format!(
+                "Choose a quiet time. Too few voters remain for a quorum, so the service can pause \
+                 during the restarts of server {}",
+                join(ids.iter())
+            ));
+        }
+        for id in ids {
+            let check = format!("Run `oxkeeper member ok-to-stop {id} --wait {address}`. ");
+            self.steps.push(format!(
+                "{}Restart server {id}. Run `oxkeeper member wait-healthy {id} {address}`",
+                if is_smooth { &check } else { "" }
+            ));
+        }
+    }
+
+    fn voters(&self) -> usize {
+        self.members.iter().filter(|member| member.voter).count()
+    }
+}
+
+/// Whether a majority of `voters` is up during a restart, while `dead` of them are down.
+fn can_spare_one(voters: usize, dead: usize) -> bool {
+    2 * voters.saturating_sub(dead + 1) > voters
+}
