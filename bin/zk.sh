@@ -230,9 +230,14 @@ rolling_restart() {
     echo "With fewer than three voters, clients wait while one of them restarts." >&2
   fi
   for server in "${queue[@]}"; do
-    if [ "$voters" -gt 2 ]; then
-      ask ok-to-stop "$server" --wait --timeout "$patience" || give_up "${queue[@]}"
+    if [ "$voters" -le 2 ]; then
+      # With a changed server list, this one may find no quorum until the other has restarted too.
+      queue=("${queue[@]:1}")
+      control restart "$server" || give_up "${queue[@]}"
+      started+=("$server")
+      continue
     fi
+    ask ok-to-stop "$server" --wait --timeout "$patience" || give_up "${queue[@]}"
     queue=("${queue[@]:1}")
     # What keeps this server from coming back would stop the next one too.
     control restart "$server" && wait_healthy "$server" || give_up "${queue[@]}"

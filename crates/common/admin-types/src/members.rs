@@ -28,6 +28,9 @@ pub struct List {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
     pub members: Vec<Member>,
+    /// What the leader says, if it counts other voters than this list, as during a rolling change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leader_with_other_voters: Option<Standing>,
     /// Only another member is told this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standing: Option<Standing>,
@@ -95,6 +98,8 @@ pub struct Standing {
     pub epoch: u32,
     /// Why it is not ready.
     pub fault: Option<String>,
+    /// The voters of its server list.
+    pub voters: Vec<i64>,
     /// Its learners that are synchronized and alive, and owe no acknowledgement.
     pub acknowledging: Vec<i64>,
     /// Whether it leads a transfer or a reconfiguration.

@@ -17,6 +17,9 @@ fn an_administrator_gets_the_checks_of_all_members_and_others_are_told_what_is_s
     let skipped = ["Not checked: whether / is open", "Not checked: the settings of zk1:2181"];
     site.shows(&format!("./oxkeeper doctor --servers zk1:2181 {tls} --seconds 60"), &skipped);
 
+    let elsewhere = "OXKEEPER_SERVERS=other OXKEEPER_AUTH=digest:a:b on 1 doctor zoo1.cfg || true";
+    site.shows(elsewhere, &["OXKEEPER_AUTH is not sent"]);
+
     site.run("printf '\\nforceSync=no\\nenforceQuota=true\\n' >> zoo3.cfg");
     site.servers[2].stop();
     site.servers[2] = site.launch(3);

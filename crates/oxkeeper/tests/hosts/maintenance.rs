@@ -140,6 +140,15 @@ fn the_plan_for_a_running_leader_works_word_for_word() {
 }
 
 #[test]
+fn the_plan_that_leaves_two_voters_announces_its_pause_and_works() {
+    let Some(mut site) = start("") else { return };
+    site.run("ox member wait-healthy --for 1s");
+    let plan = site.follow_plan("remove 3");
+    assert!(plan.contains("can pause"), "{plan}");
+    site.shows("ox status", &["2 of 2 voters"]);
+}
+
+#[test]
 fn a_server_with_the_printed_file_has_the_settings_of_the_others() {
     let settings = "reconfigEnabled=true extendedTypesEnabled=true enforceQuota=true \
                     oxkeeper.memoryLimit=300m ssl.keyStore.password=hidden";

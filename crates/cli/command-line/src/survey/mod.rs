@@ -40,11 +40,9 @@ impl Target {
     }
 
     async fn told_list(&self) -> Option<List> {
-        // By default, another program may have the admin port.
-        if self.is_default() {
-            return None;
-        }
-        self.admin_if_at_hand().await.ok()?.get_json("/members", &[]).await.ok()
+        // Another program may have the default admin port, so only the server may name that.
+        let target = if self.is_default() { self.at(self.name()) } else { self.clone() };
+        target.admin_if_at_hand().await.ok()?.get_json("/members", &[]).await.ok()
     }
 }
 

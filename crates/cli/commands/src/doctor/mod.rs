@@ -188,7 +188,11 @@ fn examine(args: &Args) -> io::Result<u8> {
     let has_files =
         args.brief || args.is_edit() || args.fix && matches!(Target::usual(), Target::Config(_));
     let may_add = targets.is_empty() && !has_files;
-    let servers = servers_among(&targets);
+    let mut servers = servers_among(&targets);
+    // A file's server has no address yet, so it must not pass for one that the variables name.
+    if has_files || targets.iter().any(|target| matches!(target, Target::Config(_))) {
+        servers.push(client::Server { host: "localhost".to_owned(), port: 0 });
+    }
     let resolve = || {
         if may_add { args.target.resolve() } else { args.target.resolve_beside_servers(&servers) }
     };
@@ -224,11 +228,13 @@ fn examine(args: &Args) -> io::Result<u8> {
     }
     let admin_port = args.admin_port.or(named.admin_port).unwrap_or(ADMIN_PORT);
     let request = Request { targets, admin_port, time, system: "/".into() };
-    let until = Instant::now() + time;
+    let mut until = Instant::now() + time;
     let mut evidence = Evidence::gather_with(&request, named.tls)?;
     let login = named.login.map_or_else(resolve, Ok);
     if let Ok(login) = &login {
+        let asked = Instant::now();
         evidence.add_reported(reported::ask(login, &evidence.servers, time / 2));
+        until += asked.elapsed();
     }
     evidence.ask_protection(&request, until);
     let mut report = match &args.only {

@@ -8,7 +8,7 @@ use command_line::{Failure, Target, block_on};
 use diagnosis::evidence::{Reported, Server};
 use ops::admin_port::is_client_port;
 use ops::reports::incidents::now_ms;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
 
 /// Empty if no server takes the login for an administrator's. The report then says what it lacks.
 pub(super) fn ask(login: &Target, servers: &[Server], limit: Duration) -> Reported {
@@ -17,11 +17,12 @@ pub(super) fn ask(login: &Target, servers: &[Server], limit: Duration) -> Report
     let servers = Vec::from_iter(servers.iter().filter(is_meant).filter(|it| !it.is_java()));
     let Ok(target) = at_running(login, &servers) else { return Reported::default() };
     let asking = async {
-        let client = timeout(limit, target.admin()).await.ok()?.ok()?;
+        let end = Instant::now() + limit;
+        let client = timeout_at(end, target.admin()).await.ok()?.ok()?;
         let before_ms = now_ms();
         let (list, examination) = tokio::join!(
-            timeout(limit, client.get_json::<List>("/members", &[])),
-            timeout(limit, client.get_json(ROUTE, &[]))
+            timeout_at(end, client.get_json::<List>("/members", &[])),
+            timeout_at(end, client.get_json(ROUTE, &[]))
         );
         let examination = examination.ok().and_then(Result::ok);
         // The admin port also answers a stranger, who cannot ask the other members.

@@ -41,13 +41,23 @@ impl Change {
             new.check_role(&list)?;
         }
         if !list.reconfig_enabled && self.next(&list, false)? != Step::Done {
-            let steps = manual_plan::steps(self, &list, &ensemble.address);
+            let settings = ensemble.settings().await;
+            let steps = manual_plan::steps(self, &list, settings.as_ref(), &ensemble.address)?;
             let numbered: Vec<_> =
                 (1..).zip(&steps).map(|(at, step)| format!("{at}. {step}")).collect();
             // The failure must be reported even if nobody reads the steps.
             let _ =
                 output.result(numbered.join("\n"), &json!({ "changed": false, "steps": steps }));
             return Err(Failure::new("nothing was changed, because reconfigEnabled is false"));
+        }
+        if let Some(leader) =
+            list.leader_with_other_voters.as_ref().filter(|_| !list.reconfig_enabled)
+        {
+            return Err(Failure::new(format!(
+                "the change is not complete: server {} leads with the voters {}. Finish the rolling restart",
+                leader.id,
+                join(leader.voters.iter())
+            )));
         }
         if self.next(&list, false)? != Step::Done {
             let joining = self.joining.iter().map(|new| format!("adding server {}", new.id));

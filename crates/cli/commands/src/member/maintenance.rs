@@ -211,6 +211,21 @@ fn healthy_others(list: &List, stopped: &[i64]) -> Result<Vec<i64>, Obstacle> {
     if !is_quorum(&healthy) {
         return Err(Obstacle::Passing(format!("the quorum would be lost. {}", reasons(others()))));
     }
+    if let Some(leader) = &list.leader_with_other_voters {
+        // Of a voter that this list lacks, only the leader's word is known.
+        let is_reliable = |id: &&i64| match list.member(**id) {
+            Some(member) => member.is_healthy(),
+            None => leader.acknowledging.contains(id) || **id == leader.id,
+        };
+        let reliable = leader.voters.iter().filter(|id| !stopped.contains(id)).filter(is_reliable);
+        if list.has_special_quorum || 2 * reliable.count() <= leader.voters.len() {
+            return Err(Obstacle::Passing(format!(
+                "the leader has another server list, with the voters {}, and could lose its quorum. {}",
+                join(leader.voters.iter()),
+                reasons(others())
+            )));
+        }
+    }
     if list.is_changing {
         return Err(Obstacle::Passing(
             "a leader transfer or a reconfiguration is in progress".into(),
@@ -251,7 +266,7 @@ fn timed_out(state: &str) -> Failure {
 
 #[cfg(test)]
 mod tests {
-    use admin_types::members::Role;
+    use admin_types::members::{Role, Standing};
 
     use super::*;
 
@@ -324,6 +339,21 @@ mod tests {
             let mut after = with_syncs(count);
             mark_stalled_logs(&with_syncs(7), &mut after);
             assert_eq!(healthy_others(&after, &[3]).is_ok(), is_ok);
+        }
+    }
+
+    #[test]
+    fn the_leaders_own_list_has_to_keep_its_quorum_too() {
+        for (members, acknowledging, is_ok) in [
+            ("hhhhh", vec![2, 3, 4, 5], true),
+            ("hhuhh", vec![2, 4, 5], false),
+            ("hhh", vec![2, 3, 4], true),
+            ("hhh", vec![2, 3], false),
+        ] {
+            let leader =
+                Standing { id: 1, voters: vec![1, 2, 3, 4], acknowledging, ..Standing::default() };
+            let list = List { leader_with_other_voters: Some(leader), ..list(members, &[]) };
+            assert_eq!(healthy_others(&list, &[2]).is_ok(), is_ok, "{members}");
         }
     }
 

@@ -4,13 +4,30 @@
 //! overlap.
 
 use admin_types::members::{List, Member};
+use admin_types::settings::Report;
+use command_line::Failure;
 
-use super::change::{Change, join};
+use super::change::Change;
 use super::new_server::NewServer;
 
-/// The steps in their order. `address` has the options that name the ensemble.
-pub(super) fn steps(change: &Change, list: &List, address: &str) -> Vec<String> {
-    let mut plan = Plan { members: list.members.clone(), leader: list.leader, steps: Vec::new() };
+const OR_DYNAMIC: &str = "(or the file of its dynamicConfigFile)";
+
+/// The steps in their order. `settings` are those of a member, if it tells them. `address` has the
+/// options that name the ensemble.
+pub(super) fn steps(
+    change: &Change,
+    list: &List,
+    settings: Option<&Report>,
+    address: &str,
+) -> Result<Vec<String>, Failure> {
+    let setting = |key: &str| {
+        let found = settings?.settings.iter().find(|it| it.key == key && !it.value.is_empty());
+        found.map(|it| it.value.as_str())
+    };
+    let port = setting("clientPort").or(setting("secureClientPort"));
+    let joining = change.joining.as_ref().map(|new| new.with_copied_port(port));
+    let mut plan =
+        Plan { list, members: list.members.clone(), leader: list.leader, steps: Vec::new() };
     let leaving = change.leaving.and_then(|id| list.member(id));
     let is_absent = |member: &&Member| !member.is_up() && Some(member.id) != change.leaving;
     for id in list.members.iter().filter(is_absent).map(|member| member.id) {
@@ -19,10 +36,20 @@ pub(super) fn steps(change: &Change, list: &List, address: &str) -> Vec<String> 
              {id} {address}`. If it is lost, replace or remove it first"
         ));
     }
-    match (&change.joining, leaving) {
+    match (&joining, leaving) {
         // With a further voter, the survivors could not restart without a loss of the quorum.
         (Some(new), Some(old)) if old.id == new.id || needs_old_id(new, old) => {
             plan.take_over(new, old, address);
+        }
+        (new, old)
+            if !list.groups.is_empty()
+                && (new.as_ref().is_some_and(|it| !it.stays_observer)
+                    || old.is_some_and(|it| it.voter)) =>
+        {
+            return Err(Failure::new(
+                "nothing was changed: reconfigEnabled is false, and the voters are in groups. Edit the \
+                 lines server.N and group.N on every server, and do a rolling restart",
+            ));
         }
         (new, old) => {
             let new_address = new.as_ref().map(address_of);
@@ -30,11 +57,20 @@ pub(super) fn steps(change: &Change, list: &List, address: &str) -> Vec<String> 
                 plan.add(new, old);
             }
             if let Some(old) = old {
-                plan.remove(old, new_address.as_deref().unwrap_or(address));
+                let address = new_address.as_deref().unwrap_or(address);
+                let preferred = setting("oxkeeper.preferredLeaders").unwrap_or_default();
+                if preferred.split(',').any(|id| id.trim().parse() == Ok(old.id)) {
+                    plan.steps.push(format!(
+                        "Take {} out of oxkeeper.preferredLeaders on every server. Run `oxkeeper \
+                         settings reload --all {address}`",
+                        old.id
+                    ));
+                }
+                plan.remove(old, address);
             }
         }
     }
-    plan.steps
+    Ok(plan.steps)
 }
 
 fn needs_old_id(new: &NewServer, old: &Member) -> bool {
@@ -46,14 +82,15 @@ fn address_of(new: &NewServer) -> String {
     format!("--servers {}", new.client_address())
 }
 
-struct Plan {
+struct Plan<'a> {
+    list: &'a List,
     /// The server list after the steps so far.
     members: Vec<Member>,
     leader: Option<i64>,
     steps: Vec<String>,
 }
 
-impl Plan {
+impl Plan<'_> {
     fn take_over(&mut self, wanted: &NewServer, old: &Member, address: &str) {
         let (id, new) = (old.id, wanted.with_id(old.id));
         let check = format!("Run `oxkeeper member ok-to-stop {id} --wait {address}`. Then stop");
@@ -66,24 +103,25 @@ impl Plan {
                 wanted.id
             ));
         }
-        let line = new.line(!new.stays_observer);
+        let line = new.line_in(self.list);
         self.steps.push(format!(
-            "Put the line {line} into zoo.cfg on every server, in place of the old one. Restart none yet"
+            "Put the line {line} into zoo.cfg {OR_DYNAMIC} on every server, in place of the old one. Restart none yet"
         ));
-        self.start(&new);
         self.members.retain(|member| member.id != id);
-        let voters = self.voters() + usize::from(!new.stays_observer);
-        self.restart(can_spare_one(voters, 0), None, &address_of(&new));
+        let is_smooth = can_spare_one(self.voters() + usize::from(!new.stays_observer), 0);
+        self.start(&new, is_smooth);
+        self.restart(is_smooth, None, &address_of(&new));
     }
 
     fn add(&mut self, new: &NewServer, leaving: Option<&Member>) {
-        let line = new.line(!new.stays_observer);
-        self.steps
-            .push(format!("Put the line {line} into zoo.cfg on every server. Restart none yet"));
-        self.start(new);
+        let line = new.line_in(self.list);
+        self.steps.push(format!(
+            "Put the line {line} into zoo.cfg {OR_DYNAMIC} on every server. Restart none yet"
+        ));
         let dead = leaving.filter(|old| !old.is_up());
         let dead_voters = usize::from(dead.is_some_and(|old| old.voter));
         let is_smooth = can_spare_one(self.voters(), dead_voters);
+        self.start(new, is_smooth);
         self.restart(is_smooth, dead.map(|old| old.id), &address_of(new));
         self.members.push(Member { id: new.id, voter: !new.stays_observer, ..Member::default() });
     }
@@ -101,42 +139,48 @@ impl Plan {
                 "Server {id} must not lead. Run `oxkeeper member transfer-leader {leader} {address}`"
             ));
         }
-        self.steps.push(format!("Remove the line server.{id} from zoo.cfg on every other server"));
+        self.steps.push(format!(
+            "Remove the line server.{id} from zoo.cfg {OR_DYNAMIC} on every other server"
+        ));
         self.restart(was_smooth && can_spare_one(self.voters(), 0), None, address);
         self.steps.push(format!("Stop server {id}, and keep it from ever starting again"));
     }
 
-    fn start(&mut self, new: &NewServer) {
+    /// Without `is_smooth`, the new server may find a quorum of its list only after the restarts.
+    fn start(&mut self, new: &NewServer, is_smooth: bool) {
         let address = new.client_address();
         let (host, port) = address.rsplit_once(':').unwrap_or_default();
         let host = host.trim_matches(['[', ']']);
+        let wait = format!(". Wait until `oxkeeper 4lw {host} {port} srvr` shows its Mode");
         self.steps.push(format!(
             "On the new host, write {id} to myid in an empty dataDir. Start server {id} with the same \
-             settings as the others: a copy of their zoo.cfg, and their -D flags. Wait until \
-             `oxkeeper 4lw {host} {port} srvr` shows its Mode",
+             settings as the others: a copy of their configuration files, and their -D flags{}",
+            if is_smooth { &wait } else { "" },
             id = new.id
         ));
     }
 
-    /// One step for each member but `skipped`. The leader is last, so that it changes only once.
+    /// Restarts each member but `skipped`. The leader is last, so that it changes only once.
     fn restart(&mut self, is_smooth: bool, skipped: Option<i64>, address: &str) {
         let mut ids = Vec::from_iter(self.members.iter().map(|member| member.id));
         ids.retain(|id| Some(*id) != skipped);
         ids.sort_by_key(|id| Some(*id) == self.leader);
-        if !is_smooth {
-            self.steps.push(format!(
-                "Choose a quiet time. Too few voters remain for a quorum, so the service can pause \
-                 during the restarts of server {}",
-                join(ids.iter())
-            ));
+        let wait = |id: &i64| format!("Run `oxkeeper member wait-healthy {id} {address}`");
+        if is_smooth {
+            self.steps.extend(ids.iter().map(|id| {
+                let check = format!("Run `oxkeeper member ok-to-stop {id} --wait {address}`");
+                format!("{check}. Restart server {id}. {}", wait(id))
+            }));
+            return;
         }
-        for id in ids {
-            let check = format!("Run `oxkeeper member ok-to-stop {id} --wait {address}`. ");
-            self.steps.push(format!(
-                "{}Restart server {id}. Run `oxkeeper member wait-healthy {id} {address}`",
-                if is_smooth { &check } else { "" }
-            ));
-        }
+        // A restarted server may not find a quorum of its new list until the others have that too.
+        let restarts =
+            Vec::from_iter(ids.iter().map(|id| format!("Restart server {id}"))).join(". ");
+        self.steps.push(format!(
+            "Choose a quiet time: too few voters remain for a quorum, so the service can pause. Do \
+             not wait between the restarts. {restarts}"
+        ));
+        self.steps.extend(ids.iter().map(wait));
     }
 
     fn voters(&self) -> usize {

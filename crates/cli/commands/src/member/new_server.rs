@@ -10,6 +10,8 @@ pub(super) struct NewServer {
     pub peer_address: String,
     /// A port, with or without a host.
     client: String,
+    /// Whether the user has left the client port out.
+    is_client_assumed: bool,
     pub stays_observer: bool,
 }
 
@@ -54,7 +56,14 @@ impl NewServer {
         if !(1..=255).contains(&id) {
             return Err(Failure::new(format!("the id {id} must be from 1 to 255")));
         }
-        Ok(NewServer { id, peer_address, client: client.to_owned(), stays_observer })
+        let is_client_assumed = !line.contains(';');
+        Ok(NewServer {
+            id,
+            peer_address,
+            client: client.to_owned(),
+            is_client_assumed,
+            stays_observer,
+        })
     }
 
     /// No step takes the vote from a server that stays.
@@ -73,6 +82,24 @@ impl NewServer {
     /// The same server under another id.
     pub fn with_id(&self, id: i64) -> Self {
         NewServer { id, ..self.clone() }
+    }
+
+    /// The same server with a copy of a member's `zoo.cfg`, whose client port is `port`.
+    pub fn with_copied_port(&self, port: Option<&str>) -> Self {
+        let client = port.filter(|_| self.is_client_assumed).unwrap_or(&self.client).to_owned();
+        NewServer { client, ..self.clone() }
+    }
+
+    /// Its final line among those of `list`. It has a client port if they or the user have one.
+    pub fn line_in(&self, list: &List) -> String {
+        let line = self.line(!self.stays_observer);
+        let has_port = |member: &Member| member.address.as_ref().is_some_and(|it| it.contains(';'));
+        match line.split_once(';') {
+            Some((peer, _)) if self.is_client_assumed && !list.members.iter().any(has_port) => {
+                peer.to_owned()
+            }
+            _ => line,
+        }
     }
 
     /// Where its clients connect, as `host:port`.

@@ -39,8 +39,12 @@ pub fn list(servers: &Membership, answers: &Answers) -> List {
             answer.as_ref().ok(),
         )
     };
+    let voters = Vec::from_iter(servers.voters().map(|voter| voter.id.0));
+    let has_other_voters =
+        |leader: &&Standing| !leader.voters.is_empty() && leader.voters != voters;
     let mut list = List {
         leader: leader_id,
+        leader_with_other_voters: judge.leader_standing().filter(has_other_voters).cloned(),
         has_special_quorum: !matches!(servers.quorum, Quorum::Majority { oracle: None }),
         is_changing: judge.leader_standing().is_some_and(|it| it.is_changing),
         groups: servers.to_lines().into_iter().filter(|line| is_group_line(line)).collect(),
