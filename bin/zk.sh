@@ -226,6 +226,10 @@ rolling_restart() {
   done
 
   voters="$(printf '%s\n' "${SERVERS[@]}" | grep -c -v -i ':observer')"
+  # The running servers may have a shorter list than the file.
+  if [[ "$members" =~ \ of\ ([12])\ voter ]]; then
+    voters="${BASH_REMATCH[1]}"
+  fi
   if [ "$voters" -le 2 ] && [ "${#queue[@]}" -gt 0 ]; then
     echo "With fewer than three voters, clients wait while one of them restarts." >&2
   fi

@@ -28,9 +28,12 @@ pub struct List {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
     pub members: Vec<Member>,
-    /// What the leader says, if it counts other voters than this list, as during a rolling change.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub leader_with_other_voters: Option<Standing>,
+    /// What those members say whose server lists differ from this one, as during a rolling change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub with_other_lists: Vec<Standing>,
+    /// The servers that this list lacks, and whose recent acknowledgements the leader has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unlisted_learners: Vec<i64>,
     /// Only another member is told this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standing: Option<Standing>,
@@ -100,6 +103,8 @@ pub struct Standing {
     pub fault: Option<String>,
     /// The voters of its server list.
     pub voters: Vec<i64>,
+    /// The voters and the observers of its server list.
+    pub members: Vec<i64>,
     /// Its learners that are synchronized and alive, and owe no acknowledgement.
     pub acknowledging: Vec<i64>,
     /// Whether it leads a transfer or a reconfiguration.

@@ -19,6 +19,8 @@ fn an_administrator_gets_the_checks_of_all_members_and_others_are_told_what_is_s
 
     let elsewhere = "OXKEEPER_SERVERS=other OXKEEPER_AUTH=digest:a:b on 1 doctor zoo1.cfg || true";
     site.shows(elsewhere, &["OXKEEPER_AUTH is not sent"]);
+    let tunnel = elsewhere.replace("OXKEEPER_SERVERS=other", "OXKEEPER_ADMIN=localhost:18080");
+    site.shows(&tunnel, &["OXKEEPER_AUTH is not sent"]);
 
     site.run("printf '\\nforceSync=no\\nenforceQuota=true\\n' >> zoo3.cfg");
     site.servers[2].stop();

@@ -126,6 +126,7 @@ fn the_plan_for_a_dead_server_works_word_for_word() {
     let plan = site.follow_plan("replace 3 'server.5=zk5:2888:3888;2181'");
     assert!(plan.contains("old id 3") && !plan.contains("pause"), "{plan}");
     site.shows("ox status; on 5 ls /", &["3 of 3 voters", "zk5", "kept"]);
+    site.shows("ox member replace 3 'server.5=zk5:2888:3888;2181'", &["Nothing to do"]);
 }
 
 #[test]
@@ -146,6 +147,7 @@ fn the_plan_that_leaves_two_voters_announces_its_pause_and_works() {
     let plan = site.follow_plan("remove 3");
     assert!(plan.contains("can pause"), "{plan}");
     site.shows("ox status", &["2 of 2 voters"]);
+    site.shows("ox member remove 2 || true", &["standaloneEnabled=false"]);
 }
 
 #[test]

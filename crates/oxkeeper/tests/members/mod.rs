@@ -37,7 +37,9 @@ fn leadership_moves_on_request_and_on_sigterm() {
     assert!(cluster.administer(old, "events").contains("No leader transfer: server 9 cannot"));
 
     let (code, out, _) = cluster.member(1, &["add", "4", "zk4"]);
-    assert!(code == 1 && out.contains("server.4=zk4:2888:3888:participant;2181"), "{out}");
+    // The new host gets a copy of the file, and with it this client port.
+    assert!(code == 1 && out.contains("server.4=zk4:2888:3888:participant;"), "{out}");
+    assert!(!out.contains(";2181"), "{out}");
 
     assert_eq!(cluster.leader(1), new);
     cluster.stop(new, Signal::TERM);

@@ -13,7 +13,8 @@ probe() {
   timeout 3 wget -q -O /dev/null "http://$1:8080/$2" 2>/dev/null
   case $? in
     0) return 0 ;;
-    1 | 124 | 143) return 1 ;;
+    # GNU wget has 4 for a refused connection, and 8 for an error of the server.
+    1 | 4 | 8 | 124 | 143) return 1 ;;
   esac
   # A probe that cannot run must not look like a stopped ensemble.
   echo "The image has no working wget. Set memberJobs.skipHealthCheck=true, and check the pods yourself."

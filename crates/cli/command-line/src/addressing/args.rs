@@ -93,6 +93,13 @@ impl TargetArgs {
         self.resolve_with(variables, true)
     }
 
+    /// The second ensemble of a command. The other options and the variables belong to the first.
+    pub fn resolve_other(&self, context: &str) -> Result<Target, Failure> {
+        let context = Some(context.to_owned());
+        let other = TargetArgs { context, settings: Settings::default(), ..self.clone() };
+        other.resolve_with(Settings::default(), true)
+    }
+
     /// An empty value comes from a script's unset variable, and must not mean some other ensemble.
     fn refuse_empty_variables(&self) -> Result<(), Failure> {
         for name in ["OXKEEPER_SERVERS", "OXKEEPER_ADMIN", CONTEXT_VARIABLE] {
@@ -145,7 +152,7 @@ impl TargetArgs {
         }
         if named.auth.is_empty() && self.settings.auth.is_empty() {
             Output { name: "login", is_json: self.json, is_quiet: false }.note(
-                "OXKEEPER_AUTH is not sent, because the other variables name different servers; \
+                "OXKEEPER_AUTH is not sent, because the other variables do not name these servers; \
                  pass --auth to log in here",
             );
         }
@@ -211,7 +218,7 @@ impl Addresses {
     }
 
     /// Whether `other` and `more_servers` name only these ports. If these have no port of one kind,
-    /// that of one of their hosts counts too.
+    /// that of one of their hosts counts too for `other`.
     fn cover(&self, other: &Addresses, more_servers: &[Server]) -> bool {
         let is_among = |port: &Server, same_kind: &[Server], other_kind: &[Server]| {
             let is_on_host = |known: &Server| known.host.eq_ignore_ascii_case(&port.host);
@@ -220,8 +227,8 @@ impl Addresses {
             }
             same_kind.iter().any(|known| is_on_host(known) && known.port == port.port)
         };
-        let mut servers = other.servers.iter().chain(more_servers);
-        servers.all(|port| is_among(port, &self.servers, &self.admin))
+        more_servers.iter().all(|port| is_among(port, &self.servers, &[]))
+            && other.servers.iter().all(|port| is_among(port, &self.servers, &self.admin))
             && other.admin.iter().all(|port| is_among(port, &self.admin, &self.servers))
     }
 }

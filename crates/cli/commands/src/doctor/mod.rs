@@ -188,16 +188,19 @@ fn examine(args: &Args) -> io::Result<u8> {
     let has_files =
         args.brief || args.is_edit() || args.fix && matches!(Target::usual(), Target::Config(_));
     let may_add = targets.is_empty() && !has_files;
-    let mut servers = servers_among(&targets);
-    // A file's server has no address yet, so it must not pass for one that the variables name.
-    if has_files || targets.iter().any(|target| matches!(target, Target::Config(_))) {
-        servers.push(client::Server { host: "localhost".to_owned(), port: 0 });
-    }
-    let resolve = || {
-        if may_add { args.target.resolve() } else { args.target.resolve_beside_servers(&servers) }
+    let named_servers = servers_among(&targets);
+    let has_config = has_files || targets.iter().any(|target| matches!(target, Target::Config(_)));
+    let resolve = |found: &[client::Server]| {
+        if may_add {
+            return args.target.resolve();
+        }
+        args.target.resolve_beside_servers(&[&named_servers, found].concat())
     };
+    // Before a file is read, its server must not pass for one that the variables name.
+    let unread =
+        Vec::from_iter(has_config.then(|| client::Server { host: String::new(), port: 0 }));
     let time = args.seconds.max(Duration::from_secs(1));
-    let find = || NamedServers::find(resolve()?, time / 2, args.output());
+    let find = || NamedServers::find(resolve(&unread)?, time / 2, args.output());
     if may_add || args.has_connection_options() {
         named = find().map_err(|failure| io::Error::other(failure.message))?;
         targets.append(&mut named.targets);
@@ -230,7 +233,8 @@ fn examine(args: &Args) -> io::Result<u8> {
     let request = Request { targets, admin_port, time, system: "/".into() };
     let mut until = Instant::now() + time;
     let mut evidence = Evidence::gather_with(&request, named.tls)?;
-    let login = named.login.map_or_else(resolve, Ok);
+    let recipients = reported::found_recipients(&evidence.servers, args.bundle.is_some());
+    let login = named.login.map_or_else(|| resolve(&recipients), Ok);
     if let Ok(login) = &login {
         let asked = Instant::now();
         evidence.add_reported(reported::ask(login, &evidence.servers, time / 2));

@@ -12,9 +12,7 @@ use tokio::time::{Instant, timeout_at};
 
 /// Empty if no server takes the login for an administrator's. The report then says what it lacks.
 pub(super) fn ask(login: &Target, servers: &[Server], limit: Duration) -> Reported {
-    // A configuration names the server on this machine, which needs no password.
-    let is_meant = |server: &&Server| server.is_named || server.is_local();
-    let servers = Vec::from_iter(servers.iter().filter(is_meant).filter(|it| !it.is_java()));
+    let servers = Vec::from_iter(servers.iter().filter(is_meant));
     let Ok(target) = at_running(login, &servers) else { return Reported::default() };
     let asking = async {
         let end = Instant::now() + limit;
@@ -37,12 +35,31 @@ pub(super) fn ask(login: &Target, servers: &[Server], limit: Duration) -> Report
     block_on(async { Ok(asking.await) }).ok().flatten().unwrap_or_default()
 }
 
-/// The login at those of `servers` that run.
-pub(super) fn at_running(login: &Target, servers: &[&Server]) -> Result<Target, Failure> {
-    // A guessed port gets no credentials while a named one can tell the members.
+/// A configuration names the server on this machine, which needs no password.
+fn is_meant(server: &&Server) -> bool {
+    (server.is_named || server.is_local()) && !server.is_java()
+}
+
+/// A guessed port gets no credentials while a named one can tell the members.
+fn asked_among<'a>(servers: &[&'a Server]) -> Vec<&'a Server> {
     let running = || servers.iter().filter(|server| server.is_zookeeper() && !server.is_relayed);
     let has_named = running().any(|server| server.is_named);
-    let asked = Vec::from_iter(running().filter(|server| server.is_named || !has_named));
+    running().filter(|server| server.is_named || !has_named).copied().collect()
+}
+
+/// The servers that no argument names, and that would get the login. A bundle has the events of all.
+pub(super) fn found_recipients(servers: &[Server], has_bundle: bool) -> Vec<client::Server> {
+    let mut asked = asked_among(&Vec::from_iter(servers.iter().filter(is_meant)));
+    if has_bundle {
+        asked.extend(asked_among(&Vec::from_iter(servers)));
+    }
+    let found = asked.into_iter().filter(|server| !server.is_named);
+    found.map(|server| client::Server { host: server.host.clone(), port: server.port }).collect()
+}
+
+/// The login at those of `servers` that run.
+pub(super) fn at_running(login: &Target, servers: &[&Server]) -> Result<Target, Failure> {
+    let asked = asked_among(servers);
     if asked.is_empty() {
         return Err(Failure::new("no server is running"));
     }

@@ -40,6 +40,27 @@ impl Change {
         if let Some(new) = self.joining.as_ref().filter(|new| self.leaving != Some(new.id)) {
             new.check_role(&list)?;
         }
+        if !list.reconfig_enabled && !list.with_other_lists.is_empty() {
+            return Err(Failure::new(format!(
+                "nothing was changed: an earlier change is not complete. The server list of server {} \
+                 differs from this one, which has the servers {}. Finish or undo that change, so \
+                 that all run with one list",
+                join(list.with_other_lists.iter().map(|it| &it.id)),
+                join(list.members.iter().map(|it| &it.id))
+            )));
+        }
+        if let Some(holder) = self.holder_of_new_address(&list) {
+            if Some(holder) != self.leaving || list.reconfig_enabled {
+                return Err(Failure::new(format!(
+                    "server {holder} has that address already; give the new server another one"
+                )));
+            }
+            output.note(&format!(
+                "server {holder} has the new address already. If a server has not been restarted \
+                 since its line changed, restart it"
+            ));
+            return print_summary(&list, false, None, output);
+        }
         if !list.reconfig_enabled && self.next(&list, false)? != Step::Done {
             let settings = ensemble.settings().await;
             let steps = manual_plan::steps(self, &list, settings.as_ref(), &ensemble.address)?;
@@ -49,15 +70,6 @@ impl Change {
             let _ =
                 output.result(numbered.join("\n"), &json!({ "changed": false, "steps": steps }));
             return Err(Failure::new("nothing was changed, because reconfigEnabled is false"));
-        }
-        if let Some(leader) =
-            list.leader_with_other_voters.as_ref().filter(|_| !list.reconfig_enabled)
-        {
-            return Err(Failure::new(format!(
-                "the change is not complete: server {} leads with the voters {}. Finish the rolling restart",
-                leader.id,
-                join(leader.voters.iter())
-            )));
         }
         if self.next(&list, false)? != Step::Done {
             let joining = self.joining.iter().map(|new| format!("adding server {}", new.id));
@@ -134,6 +146,16 @@ impl Change {
         }
     }
 
+    /// The member with another id that runs at the new server's address. A plan gives the id of a dead
+    /// voter to its successor.
+    fn holder_of_new_address(&self, list: &List) -> Option<i64> {
+        let new = self.joining.as_ref()?;
+        let holds = |it: &&Member| it.id != new.id && it.peer_address() == new.peer_address;
+        let holder = list.members.iter().find(holds)?;
+        // A dead server may be replaced on its own host.
+        (Some(holder.id) != self.leaving || holder.role != Role::Unreachable).then_some(holder.id)
+    }
+
     /// The server that goes, if it is listed and does not just move to another address.
     fn other_leaving(&self, list: &List) -> Option<i64> {
         let is_other = |id: &i64| self.joining.as_ref().is_none_or(|new| new.id != *id);
@@ -174,7 +196,8 @@ impl Change {
             }
             if listed.role.has_leader() {
                 return Err(Failure::new(format!(
-                    "server {id} still runs at {address}; stop it, or give the new one another id"
+                    "server {id} still runs, and is listed at {address}; stop it, or give the new one \
+                     another id. If it is the new one already, finish the restarts of the others"
                 )));
             }
             return check_quorum(&stay, 0).map(|()| Step::AddObserver);

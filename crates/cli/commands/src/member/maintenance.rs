@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use admin_types::members::{Health, List, Member};
+use admin_types::members::{Health, List, Member, Standing};
 use client::{ErrorCode, Op};
 use command_line::survey::{has_quorum, server_list_of};
 use command_line::{Failure, FailureKind, Outcome, Output, Target, duration, exit_code};
@@ -211,17 +211,22 @@ fn healthy_others(list: &List, stopped: &[i64]) -> Result<Vec<i64>, Obstacle> {
     if !is_quorum(&healthy) {
         return Err(Obstacle::Passing(format!("the quorum would be lost. {}", reasons(others()))));
     }
-    if let Some(leader) = &list.leader_with_other_voters {
-        // Of a voter that this list lacks, only the leader's word is known.
+    // Each voter counts by its own list when it elects and when it leads.
+    let own_voters = Vec::from_iter(list.members.iter().filter(|it| it.voter).map(|it| it.id));
+    let counts_otherwise = |it: &&Standing| {
+        it.voters != own_voters && it.voters.contains(&it.id) && !stopped.contains(&it.id)
+    };
+    for other in list.with_other_lists.iter().filter(counts_otherwise) {
         let is_reliable = |id: &&i64| match list.member(**id) {
             Some(member) => member.is_healthy(),
-            None => leader.acknowledging.contains(id) || **id == leader.id,
+            None => list.unlisted_learners.contains(id),
         };
-        let reliable = leader.voters.iter().filter(|id| !stopped.contains(id)).filter(is_reliable);
-        if list.has_special_quorum || 2 * reliable.count() <= leader.voters.len() {
+        let reliable = other.voters.iter().filter(|id| !stopped.contains(id)).filter(is_reliable);
+        if list.has_special_quorum || 2 * reliable.count() <= other.voters.len() {
             return Err(Obstacle::Passing(format!(
-                "the leader has another server list, with the voters {}, and could lose its quorum. {}",
-                join(leader.voters.iter()),
+                "server {} has another server list, with the voters {}, and could lose its quorum. {}",
+                other.id,
+                join(other.voters.iter()),
                 reasons(others())
             )));
         }
@@ -266,7 +271,7 @@ fn timed_out(state: &str) -> Failure {
 
 #[cfg(test)]
 mod tests {
-    use admin_types::members::{Role, Standing};
+    use admin_types::members::Role;
 
     use super::*;
 
@@ -343,17 +348,19 @@ mod tests {
     }
 
     #[test]
-    fn the_leaders_own_list_has_to_keep_its_quorum_too() {
-        for (members, acknowledging, is_ok) in [
-            ("hhhhh", vec![2, 3, 4, 5], true),
-            ("hhuhh", vec![2, 4, 5], false),
-            ("hhh", vec![2, 3, 4], true),
-            ("hhh", vec![2, 3], false),
+    fn the_list_of_every_voter_that_stays_has_to_keep_its_quorum() {
+        for (members, id, unlisted_learners, is_ok) in [
+            ("hhhhh", 1, vec![], true),
+            ("hhuhh", 1, vec![], false),
+            ("hhh", 1, vec![4], true),
+            ("hhh", 1, vec![], false),
+            ("hhh", 3, vec![], false),
+            ("hhh", 2, vec![], true),
         ] {
-            let leader =
-                Standing { id: 1, voters: vec![1, 2, 3, 4], acknowledging, ..Standing::default() };
-            let list = List { leader_with_other_voters: Some(leader), ..list(members, &[]) };
-            assert_eq!(healthy_others(&list, &[2]).is_ok(), is_ok, "{members}");
+            let other = Standing { id, voters: vec![1, 2, 3, 4], ..Standing::default() };
+            let list =
+                List { with_other_lists: vec![other], unlisted_learners, ..list(members, &[]) };
+            assert_eq!(healthy_others(&list, &[2]).is_ok(), is_ok, "{members}, {id}");
         }
     }
 

@@ -66,6 +66,14 @@ pub(super) fn steps(
                         old.id
                     ));
                 }
+                let stays_member = setting("standaloneEnabled") == Some("false");
+                if old.voter && plan.voters() == 2 && !stays_member {
+                    plan.steps.push(
+                        "Put the line standaloneEnabled=false into zoo.cfg on every server, because \
+                         only one voter remains"
+                            .to_owned(),
+                    );
+                }
                 plan.remove(old, address);
             }
         }

@@ -473,7 +473,8 @@ fn check_status(prefix: &Prefix, stdout: &str, code: i32, asked: Option<&str>) {
     let _ = fs::remove_file(prefix.path("lib/calls"));
     prefix.run("zkServer.sh", &["status"]).check(stdout, code);
     if let Some(asked) = asked {
-        assert_eq!(prefix.last_call(), asked);
+        let calls = fs::read_to_string(prefix.path("lib/calls")).expect("calls");
+        assert_eq!(Vec::from_iter(calls.lines().filter(|call| call.starts_with("4lw"))), [asked]);
     }
 }
 

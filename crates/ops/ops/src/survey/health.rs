@@ -40,11 +40,14 @@ pub fn list(servers: &Membership, answers: &Answers) -> List {
         )
     };
     let voters = Vec::from_iter(servers.voters().map(|voter| voter.id.0));
-    let has_other_voters =
-        |leader: &&Standing| !leader.voters.is_empty() && leader.voters != voters;
+    let ids = Vec::from_iter(servers.members.keys().map(|id| id.0));
+    let has_other_list =
+        |it: &&Standing| !it.voters.is_empty() && (it.voters != voters || it.members != ids);
+    let learners = judge.leader_standing().map_or(&[][..], |leader| &leader.acknowledging);
     let mut list = List {
         leader: leader_id,
-        leader_with_other_voters: judge.leader_standing().filter(has_other_voters).cloned(),
+        with_other_lists: judge.standings.iter().copied().filter(has_other_list).cloned().collect(),
+        unlisted_learners: learners.iter().copied().filter(|id| !ids.contains(id)).collect(),
         has_special_quorum: !matches!(servers.quorum, Quorum::Majority { oracle: None }),
         is_changing: judge.leader_standing().is_some_and(|it| it.is_changing),
         groups: servers.to_lines().into_iter().filter(|line| is_group_line(line)).collect(),

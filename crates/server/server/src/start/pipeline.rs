@@ -72,8 +72,7 @@ impl PipelineBuilder {
                 self.shared.events,
                 Repair,
                 Warning,
-                "This server starts on data that was restored from a backup, with {} nodes",
-                self.shared.tree().node_count()
+                "This server starts on data that was restored from a backup"
             );
         }
         let fresh_epoch = restored_epoch.map(epoch_clock::fresh_epoch);

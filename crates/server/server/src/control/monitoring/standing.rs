@@ -30,6 +30,7 @@ impl ServerHandle {
         Standing {
             id,
             voters: self.status().members().voters().map(|voter| voter.id.0).collect(),
+            members: self.status().members().members.keys().map(|id| id.0).collect(),
             zxid: Some(self.tree().last_processed()),
             version: Some(self.version().full()),
             is_observer: self.config().ensemble.role == config::Role::Observer,
