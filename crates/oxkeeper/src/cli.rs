@@ -36,6 +36,7 @@ pub(crate) enum Command {
     Ensemble(Ensemble),
     /// Read and write znodes: the shell that zkCli.sh starts
     Cli(Shell),
+    Txn(apache_tools::shell::Txn),
     #[command(flatten)]
     Coordination(commands::Command),
     /// Send a four-letter word to a server and print the response

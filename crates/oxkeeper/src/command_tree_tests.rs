@@ -37,7 +37,8 @@ fn accepts(arg: &Arg, text: &str) -> bool {
 #[test]
 fn every_command_refuses_the_slips_that_cost_data() {
     // These neither change an existing node nor give access to one.
-    let may_end_with_slash = ["get", "ls", "stat", "watch", "create"];
+    let may_end_with_slash =
+        ["get", "ls", "stat", "watch", "create", "tree", "du", "export", "diff"];
     let mut unguarded = Vec::new();
     let mut checked = 0;
     for (name, command) in commands() {
@@ -108,8 +109,8 @@ fn values_of_one_kind_have_one_grammar() {
             let (good, bad): (&[&str], &[&str]) = match (kind, id) {
                 // A bare number was mostly meant as a count of backups.
                 ("DURATION", "keep") => (&["7200", "1.5h", "1m30s"], &["3", "5 parsecs"]),
-                // Other tools count days here; as seconds, credentials would end almost at once.
-                ("DURATION", "expires" | "keep_old" | "valid") => {
+                // Other tools count days here; as seconds, credentials and nodes would go almost at once.
+                ("DURATION", "expires" | "keep_old" | "valid" | "older_than") => {
                     (&["90d", "1.5h", "1h30m", "7200s"], &["90", "7200", "-1", "5 parsecs"])
                 }
                 // The setting counts milliseconds, so a bare number would be ambiguous.

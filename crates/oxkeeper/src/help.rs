@@ -6,8 +6,9 @@ use std::fmt::Write as _;
 use clap::{Arg, Args, Command};
 use command_line::TargetArgs;
 
-const GROUPS: [(&str, &str); 8] = [
-    ("Nodes", "get set create ls rm stat watch cli"),
+const GROUPS: [(&str, &str); 9] = [
+    ("Nodes", "get set edit create ls rm stat acl watch txn cli"),
+    ("Subtrees", "tree du find cp mv export import diff"),
     ("Coordination", "lock elect register discover config id"),
     (
         "Servers",
@@ -94,8 +95,14 @@ pub(crate) fn synonym(word: &str) -> Option<String> {
         "start" | "serve" | "run" => "server",
         "shell" => "cli",
         "srvr" | "ruok" | "mntr" => return Some(format!("4lw {word}")),
-        "getAcl" | "setAcl" | "export" | "import" | "find" | "tree" | "diff" | "multi" | "sync"
-        | "setquota" | "listquota" | "delquota" | "whoami" => return Some(format!("cli {word}")),
+        "getAcl" => "acl get",
+        "setAcl" => "acl set",
+        "multi" => "txn",
+        "copy" => "cp",
+        "move" | "rename" => "mv",
+        "sync" | "setquota" | "listquota" | "delquota" | "whoami" => {
+            return Some(format!("cli {word}"));
+        }
         _ => return None,
     };
     Some(command.to_owned())

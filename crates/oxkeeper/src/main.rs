@@ -46,6 +46,7 @@ fn main() -> ExitCode {
         Some(Command::Completions(completions)) => completions.run(),
         Some(Command::Ensemble(ensemble)) => ensemble.run(),
         Some(Command::Cli(shell)) => shell.run(),
+        Some(Command::Txn(txn)) => txn.run(),
         Some(Command::Word(word)) => word.run(),
         Some(Command::Version(show)) => show.run(),
         Some(Command::Purge(purge)) => purge.run(),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use oxkeeper_client::{Client, Error, ErrorCode, Event, Watcher};
+use oxkeeper_client::{Client, Error, ErrorCode, Event, Pending, Watcher};
 
 /// A server closes the connection on an oversized request, so some requests never succeed.
 const ATTEMPTS_MAX: u32 = 20;
@@ -47,6 +47,26 @@ where
             result => return result,
         }
     }
+}
+
+/// How many paths a caller of [`retry_all`] should pass at once.
+pub(crate) const IN_FLIGHT_MAX: usize = 512;
+
+/// As [`retry`] for each path, with all first attempts in flight together.
+pub(crate) async fn retry_all<T>(
+    client: &Client,
+    paths: &[String],
+    request: fn(&Client, &str) -> Pending<T>,
+) -> Vec<Result<T, Error>> {
+    let replies = Vec::from_iter(paths.iter().map(|path| request(client, path)));
+    let mut results = Vec::new();
+    for (path, reply) in paths.iter().zip(replies) {
+        results.push(match reply.await {
+            Err(error) if is_transient(&error) => retry(client, || request(client, path)).await,
+            result => result,
+        });
+    }
+    results
 }
 
 /// Waits until a watch fires and returns its path. Fails when the session ends. Cancel safe.

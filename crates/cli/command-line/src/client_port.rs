@@ -46,6 +46,11 @@ pub struct ClientPort {
 }
 
 impl ClientPort {
+    /// The chroot of the connect string: empty, or a path.
+    pub fn chroot(&self) -> &str {
+        crate::addressing::chroot_of(&self.servers)
+    }
+
     /// This login and these TLS settings, at the client ports in `servers`.
     #[must_use]
     pub fn at(&self, servers: &str) -> Self {

@@ -9,7 +9,6 @@ use ops::Failure;
 use recipes::ClientSource;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::addressing::chroot_of;
 use crate::client_port::ClientPort;
 use crate::output::Output;
 
@@ -99,11 +98,6 @@ impl Connection {
             self.port.tls_advice()
         );
         Failure { code: Some(ErrorCode::ConnectionLoss), ..Failure::new(message) }
-    }
-
-    /// The length of the chroot, which requests carry in front of every path.
-    pub fn chroot_len(&self) -> usize {
-        chroot_of(&self.port.servers).len()
     }
 
     /// Awaits `work`, and reports meanwhile when the connection is lost for long, and restored.

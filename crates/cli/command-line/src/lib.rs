@@ -7,6 +7,7 @@ mod addressing;
 mod client_port;
 mod client_settings;
 mod connection;
+pub mod exports;
 mod folders;
 mod grants;
 mod input;
@@ -31,7 +32,7 @@ pub use ops::{
     Failure, FailureKind, Moment, closest_name, complete_path, escape_controls, exit_code,
     lenient_znode_path, time_text, znode_path,
 };
-pub use output::{Output, write_stdout};
+pub use output::{Lines, Output, write_stdout};
 pub use progress::Progress;
 pub use runtime::block_on;
 pub use tls_probe::speaks_tls;

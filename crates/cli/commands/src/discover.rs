@@ -5,12 +5,16 @@ use std::convert::Infallible;
 
 use client::{Client, ErrorCode};
 use command_line::{Connection, Failure, Outcome, Output, TargetArgs, escape_controls, znode_path};
+use futures_util::{StreamExt, stream};
 use recipes::{Instance, Instances, Registry};
 use serde_json::{Value, json};
 
 use crate::process::until_terminated;
 
 pub(crate) const DEFAULT_BASE_PATH: &str = "/services";
+
+/// How many services are read at the same time.
+const SERVICES_IN_FLIGHT: usize = 256;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -81,8 +85,10 @@ impl Args {
         names.sort_unstable();
         let registry = Registry::new(client, &self.base_path);
         let mut outcome = Ok(());
-        for name in names {
-            let count = match registry.discover(&name).await {
+        let lookups = stream::iter(&names).map(|name| registry.discover(name));
+        let mut services = lookups.buffered(SERVICES_IN_FLIGHT).zip(stream::iter(&names));
+        while let Some((instances, name)) = services.next().await {
+            let count = match instances {
                 Err(error) if error.code() == Some(ErrorCode::NoAuth) => {
                     outcome = Err(error.into());
                     continue;
@@ -90,7 +96,7 @@ impl Args {
                 instances => instances?.available.len(),
             };
             if count > 0 {
-                let text = format!("{} instances={count}", escape_controls(&name));
+                let text = format!("{} instances={count}", escape_controls(name));
                 output.result(text, &json!({ "name": name, "instances": count }))?;
             }
         }

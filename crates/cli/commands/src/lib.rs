@@ -32,6 +32,7 @@ mod session;
 mod settings;
 pub mod shutdown;
 mod status;
+mod subtrees;
 mod table;
 mod tls;
 mod top;
@@ -55,10 +56,30 @@ pub enum Command {
     Create(nodes::write::Create),
     /// Print the children of a node
     Ls(nodes::read::List),
-    /// Delete a node or a subtree
+    /// Delete nodes or subtrees
     Rm(nodes::remove::Args),
     /// Print the versions, times and sizes of a node
     Stat(nodes::read::Stat),
+    /// Change the value of a node in your editor
+    Edit(nodes::edit::Args),
+    /// Print or change the ACL of a node or a subtree
+    Acl(nodes::acl::Args),
+    /// Draw a subtree, with the sizes of its values
+    Tree(subtrees::tree::Args),
+    /// Show how many nodes and bytes each child of a node has
+    Du(subtrees::usage::Args),
+    /// Find nodes by name, value, age or size, and delete them on request
+    Find(subtrees::find::Args),
+    /// Copy a subtree, also to another ensemble
+    Cp(subtrees::copy::Copy),
+    /// Move a subtree
+    Mv(subtrees::copy::Move),
+    /// Write a subtree to a file, one node a line
+    Export(subtrees::export::Args),
+    /// Create the nodes of an export, or make a subtree equal to it
+    Import(subtrees::import::Args),
+    /// Compare a subtree with another one, or with an export
+    Diff(subtrees::diff::Args),
     /// Print each new value of a node, or run a command for it
     Watch(nodes::watch::Args),
     /// Show the leader, the members, and how many more may fail
@@ -129,6 +150,16 @@ impl Command {
             Command::Ls(args) => run!("ls", args, FAILURE),
             Command::Rm(args) => run!("rm", args, FAILURE),
             Command::Stat(args) => run!("stat", args, FAILURE),
+            Command::Edit(args) => run!("edit", args, FAILURE),
+            Command::Acl(args) => run!("acl", args, FAILURE),
+            Command::Tree(args) => run!("tree", args, FAILURE),
+            Command::Du(args) => run!("du", args, FAILURE),
+            Command::Find(args) => run!("find", args, FAILURE),
+            Command::Cp(args) => run!("cp", args, FAILURE),
+            Command::Mv(args) => run!("mv", args, FAILURE),
+            Command::Export(args) => run!("export", args, FAILURE),
+            Command::Import(args) => run!("import", args, FAILURE),
+            Command::Diff(args) => run!("diff", args, FAILURE),
             Command::Watch(args) => run!("watch", args, FAILURE),
             Command::Status(args) => run!("status", args, FAILURE),
             Command::Console(args) => run!("console", args, FAILURE),

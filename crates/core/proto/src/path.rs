@@ -97,6 +97,9 @@ pub const CONFIG: &str = "/zookeeper/config";
 /// Where quotas are kept.
 pub const QUOTA: &str = "/zookeeper/quota";
 
+/// A read of this, followed by a path, tells the kind of the node there. Only Oxkeeper answers it.
+pub const KIND_PREFIX: &str = "/zookeeper/kind";
+
 #[cfg(test)]
 mod tests {
     use super::*;

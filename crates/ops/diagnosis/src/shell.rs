@@ -1,20 +1,11 @@
 //! The shell commands that findings suggest. They run from any directory, with any file name.
 
-use std::borrow::Cow;
 use std::net::IpAddr;
 use std::path::{Path, absolute};
 
-use crate::evidence::{ConfigFile, Installation, Server, User};
+pub(crate) use ops::shell_word as quote;
 
-/// `text` as one word of a POSIX shell.
-pub(crate) fn quote(text: &str) -> Cow<'_, str> {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "_-+=:,./@%".contains(c);
-    if !text.is_empty() && text.chars().all(is_plain) {
-        text.into()
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''")).into()
-    }
-}
+use crate::evidence::{ConfigFile, Installation, Server, User};
 
 /// The absolute path as one word.
 pub(crate) fn path(path: &Path) -> String {

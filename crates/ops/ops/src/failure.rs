@@ -13,6 +13,8 @@ pub mod exit_code {
     pub const FAILURE: u8 = 1;
     /// The command line is invalid.
     pub const USAGE: u8 = 2;
+    /// A node does not have the version that the user has named, or has changed meanwhile.
+    pub const VERSION_CONFLICT: u8 = 3;
     pub const LOCK_LOST: u8 = 123;
     pub const TIMED_OUT: u8 = 124;
     /// A failure of a command that otherwise exits with the status of its child.

@@ -2,7 +2,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`subtree`] | walk, recursive delete, export and import |
+//! | [`subtree`] | walk, delete, copy, export and import |
 //! | [`access`] | users and roles |
 //! | [`limits`] | the limits of tenants |
 //! | [`reports`] | load, slow requests and events |
@@ -30,4 +30,4 @@ pub use backoff::Backoff;
 pub use failure::{Failure, FailureKind, code_name, exit_code};
 pub use moment::{Moment, time_text};
 pub use path_checks::{check_local_dir, complete_path, lenient_znode_path, znode_path};
-pub use text::{closest_name, counted, escape_controls, grouped, said_once};
+pub use text::{closest_name, counted, escape_controls, grouped, said_once, shell_word};

@@ -1,13 +1,13 @@
 //! Lists the holders and waiters of a lock.
 
-use oxkeeper_client::{Client, ErrorCode, SessionId};
+use oxkeeper_client::{Client, Data, ErrorCode, SessionId, Stat};
 
-use super::layout::{Entry, LockKind, SEMAPHORE_PERMITS, SEMAPHORE_QUEUE};
+use super::layout::{LockKind, SEMAPHORE_PERMITS, SEMAPHORE_QUEUE};
 use super::waiting::in_order;
 use crate::Error;
 use crate::error::Tolerate;
 use crate::node::{self, join};
-use crate::retry::retry;
+use crate::retry::{IN_FLIGHT_MAX, retry, retry_all};
 
 /// A holder of a lock, or a waiter.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -92,9 +92,16 @@ async fn read_queue(
     names: &[String],
     max_bytes: usize,
 ) -> Result<Vec<Contender>, Error> {
+    // A caller that abridges identities has no room for many whole ones.
+    let window = if max_bytes == usize::MAX { IN_FLIGHT_MAX } else { 1 };
     let mut all = Vec::new();
-    for entry in in_order(client, dir, names).await? {
-        all.extend(read(client, dir, entry, max_bytes).await?);
+    for entries in in_order(client, dir, names).await?.chunks(window) {
+        let paths = Vec::from_iter(entries.iter().map(|entry| join(dir, entry.name)));
+        let nodes = retry_all(client, &paths, Client::get).await;
+        for ((entry, path), node) in entries.iter().zip(paths).zip(nodes) {
+            let node = node.tolerate(ErrorCode::NoNode)?;
+            all.extend(node.map(|node| contender(path, entry.kind, &node, max_bytes)));
+        }
     }
     Ok(all)
 }
@@ -106,30 +113,26 @@ pub(crate) async fn first_contender(
     names: &[String],
 ) -> Result<Option<Contender>, Error> {
     for entry in in_order(client, dir, names).await? {
-        if let Some(first) = read(client, dir, entry, usize::MAX).await? {
+        let path = join(dir, entry.name);
+        if let Some(node) = retry(client, || client.get(&path)).await.tolerate(ErrorCode::NoNode)? {
+            let first = contender(path, entry.kind, &node, usize::MAX);
             return Ok(Some(Contender { is_holder: true, ..first }));
         }
     }
     Ok(None)
 }
 
-async fn read(
-    client: &Client,
-    dir: &str,
-    entry: Entry<'_>,
-    max_bytes: usize,
-) -> Result<Option<Contender>, Error> {
-    let path = join(dir, entry.name);
-    let node = retry(client, || client.get(&path)).await.tolerate(ErrorCode::NoNode)?;
-    Ok(node.map(|(data, stat)| Contender {
+fn contender(path: String, kind: LockKind, node: &(Data, Stat), max_bytes: usize) -> Contender {
+    let (data, stat) = node;
+    Contender {
         path,
-        kind: entry.kind,
+        kind,
         is_holder: false,
         token: stat.czxid.0,
         session: SessionId(stat.ephemeral_owner),
         created_ms: stat.ctime_ms,
         identity: abridged(data.bytes().unwrap_or_default(), max_bytes),
-    }))
+    }
 }
 
 fn abridged(bytes: &[u8], max_bytes: usize) -> String {

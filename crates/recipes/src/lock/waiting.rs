@@ -12,7 +12,7 @@ use crate::error::Tolerate;
 use crate::node::{self, join};
 use crate::parents::create_lock_parents;
 use crate::protected_node::ProtectedNode;
-use crate::retry::{retry, watch_event};
+use crate::retry::{IN_FLIGHT_MAX, retry, retry_all, watch_event};
 
 /// Where and how a contender creates its node.
 #[derive(Debug, Clone)]
@@ -165,10 +165,11 @@ pub(super) async fn in_order<'a>(
         return Ok(entries);
     }
     let mut by_creation = Vec::new();
-    for entry in entries {
-        let path = join(dir, entry.name);
-        let stat = retry(client, || client.exists(&path)).await?;
-        by_creation.extend(stat.map(|stat| (stat.czxid, entry)));
+    for some in entries.chunks(IN_FLIGHT_MAX) {
+        let paths = Vec::from_iter(some.iter().map(|entry| join(dir, entry.name)));
+        for (entry, stat) in some.iter().zip(retry_all(client, &paths, Client::exists).await) {
+            by_creation.extend(stat?.map(|stat| (stat.czxid, *entry)));
+        }
     }
     by_creation.sort_unstable_by_key(|(czxid, _)| *czxid);
     Ok(by_creation.into_iter().map(|(_, entry)| entry).collect())

@@ -169,14 +169,15 @@ pub(crate) static COMMANDS: &[Command] = &[
         with(
             Command {
                 words: 2..=3,
-                ..command("import", "[-f] [-n limit] [--dry-run] [--yes] path [file]", 2)
+                ..command("import", "[-f] [-n limit] [--prune] [--dry-run] [--yes] path [file]", 2)
             },
             &[
                 flag("f", "overwrite the data and ACLs of existing nodes"),
                 flag("y", "do not ask before opening protected nodes, or importing at /")
                     .long("yes"),
                 value("n", "advance the sequence counter of a node by at most this (1000000)"),
-                flag("dry-run", "only count what would be created and overwritten").long("dry-run"),
+                flag("prune", "delete the nodes that the file lacks").long("prune"),
+                flag("dry-run", "only show what would change").long("dry-run"),
             ],
         ),
         "create the nodes of an export below a path; -f overwrites existing ones",

@@ -1,7 +1,6 @@
 //! The shell's errors, with the texts and exit codes of the Java shell.
 
 use client::{Error, ErrorCode};
-use ops::subtree::InvalidRecord;
 
 /// Why a command failed, and the exit code the program would end with.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,12 +35,6 @@ impl Failure {
         let exception = "Exception in thread \"main\" java.lang.NumberFormatException";
         let text = format!("{exception}: For input string: \"{word}\"");
         Failure { is_fatal: true, ..Failure::new(text) }
-    }
-}
-
-impl From<InvalidRecord> for Failure {
-    fn from(error: InvalidRecord) -> Self {
-        Failure::new(error.to_string())
     }
 }
 

@@ -11,17 +11,16 @@ mod commands;
 mod connect_notice;
 mod console;
 mod examples;
-mod export_file;
 mod failure;
 mod format;
 mod history;
 mod input;
 mod interpreter;
 mod kafka_tls;
-mod records;
 mod snapshot_export;
 mod startup;
 mod tokenize;
+mod txn;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -30,6 +29,7 @@ use console::Console;
 use interpreter::Shell;
 use startup::Startup;
 pub use startup::{Invocation, OPTIONS_HELP};
+pub use txn::Txn;
 
 /// Runs the shell with its command-line arguments. `version` is the output of the `version`
 /// command.

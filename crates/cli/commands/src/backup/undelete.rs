@@ -5,7 +5,7 @@ use std::time::Duration;
 use backup::{
     Admin, Deletion, Error, Result, Search, Selection, ServerHistory, Status, Undo, deletion_id,
 };
-use client::Zxid;
+use client::{SessionId, Zxid};
 use command_line::{ClientPort, Connection, Failure, Moment, Output, TargetArgs, prompt};
 use ops::runtime::wait_for;
 use serde_json::{Value, json};
@@ -31,11 +31,14 @@ pub struct Args {
     #[arg(value_parser = command_line::znode_path)]
     path: String,
     /// List the deletions at or below the path, and change nothing
-    #[arg(long, conflicts_with_all = ["deletion", "at"])]
+    #[arg(long, conflicts_with_all = ["deletion", "session", "at"])]
     list: bool,
     /// Undo this deletion of the list
     #[arg(long, value_name = "ID", value_parser = deletion_id, conflicts_with = "at")]
     deletion: Option<Zxid>,
+    /// Undo all deletes of this session, such as those of one `oxkeeper find --delete`
+    #[arg(long, value_name = "ID", value_parser = session_id, conflicts_with_all = ["deletion", "at"])]
+    session: Option<SessionId>,
     /// Restore the subtree as it was at this moment, instead of undoing one deletion
     #[arg(long, value_name = "MOMENT")]
     at: Option<Moment>,
@@ -96,7 +99,7 @@ impl Args {
             return print_list(&search.all()?, output);
         }
         let named = self.at.map(Undo::At).or(self.deletion.map(Undo::Deletion));
-        let mut undo = named.unwrap_or(Undo::ByRule);
+        let mut undo = named.or(self.session.map(Undo::Session)).unwrap_or(Undo::ByRule);
         let recovered = loop {
             match search.select(undo)? {
                 Selection::One(recovered) => break recovered,
@@ -124,6 +127,12 @@ impl Args {
         };
         Ok(id)
     }
+}
+
+fn session_id(text: &str) -> Result<SessionId, &'static str> {
+    let id = text.strip_prefix("0x").and_then(|hex| u64::from_str_radix(hex, 16).ok());
+    id.map(|id| SessionId(id.cast_signed()))
+        .ok_or("expected a session id, such as 0x100000a2b3c0001")
 }
 
 /// Returns the status once the server has caught up with its leader.

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
 
 use command_line::private_file::{self, is_public};
@@ -11,6 +11,7 @@ use command_line::{Failure, Output};
 use tempfile::TempPath;
 
 use super::manifest::{ExecMarker, Known, Manifest, digest};
+use super::staging::Staging;
 
 pub(super) enum Entry {
     Directory,
@@ -166,10 +167,11 @@ impl Directory {
                 }
             }
         }
+        let mut staging = Staging::default();
         let mut staged = Vec::new();
         for (relative, entry) in pending {
             let Some(entry) = entry else { continue };
-            match self.prepare(relative, entry) {
+            match self.prepare(relative, entry, &mut staging) {
                 Ok(Prepared::Staged(file)) => staged.push((relative.as_str(), file)),
                 Ok(Prepared::Unchanged(known)) => self.manifest.set(relative, known),
                 Ok(Prepared::CreatedDirectory) => {
@@ -191,6 +193,10 @@ impl Directory {
                     }
                 }
             }
+        }
+        if let Err(error) = staging.finish() {
+            changes.failures.push(Failure::file("write to", &self.root, &error));
+            return None;
         }
         Some(staged)
     }
@@ -227,7 +233,12 @@ impl Directory {
         self.marker.iter().filter(|marker| !marker.is_set()).for_each(ExecMarker::set);
     }
 
-    fn prepare(&self, relative: &str, entry: &Entry) -> io::Result<Prepared> {
+    fn prepare(
+        &self,
+        relative: &str,
+        entry: &Entry,
+        staging: &mut Staging,
+    ) -> io::Result<Prepared> {
         let path = self.resolve(relative)?;
         let existing = metadata(&path)?;
         let known = self.manifest.entries().get(relative);
@@ -250,7 +261,10 @@ impl Directory {
             };
             // Another account's file can only be replaced.
             if *is_private && is_public(&file) && private_file::close_to_others(&path).is_err() {
-                return Ok(Prepared::Staged(Staged { file: stage(&path, data, true)?, known }));
+                return Ok(Prepared::Staged(Staged {
+                    file: staging.add(&path, data, true)?,
+                    known,
+                }));
             }
             return Ok(Prepared::Unchanged(Some(known)));
         }
@@ -260,7 +274,7 @@ impl Directory {
             return Err(io::Error::new(ErrorKind::AlreadyExists, reason));
         }
         let known = Known::Written { written: digest(data) };
-        Ok(Prepared::Staged(Staged { file: stage(&path, data, *is_private)?, known }))
+        Ok(Prepared::Staged(Staged { file: staging.add(&path, data, *is_private)?, known }))
     }
 
     /// Deletes an entry if it is as a pull wrote it. A directory with other files in it stays.
@@ -314,16 +328,6 @@ impl Directory {
     fn failure(&self, action: &str, relative: &str, error: &io::Error) -> Failure {
         Failure::new(format!("cannot {action} {}/{relative}: {error}", self.root.display()))
     }
-}
-
-/// Writes a complete copy beside `path`, to be renamed over it.
-pub(super) fn stage(path: &Path, data: &[u8], is_private: bool) -> io::Result<TempPath> {
-    let dir = path.parent().unwrap_or(path);
-    let mut file = tempfile::Builder::new().prefix(".oxkeeper-").tempfile_in(dir)?;
-    file.write_all(data)?;
-    private_file::prepare_to_replace(file.as_file(), path, is_private)?;
-    file.as_file().sync_all()?;
-    Ok(file.into_temp_path())
 }
 
 fn has_content(path: &Path, file: &Metadata, data: &[u8]) -> bool {

@@ -11,7 +11,7 @@ use bounded::Limit;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::directory::stage;
+use super::staging::stage;
 
 /// What a pull knows about an entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,6 +9,7 @@ mod mirror;
 mod pull;
 mod push;
 mod source;
+mod staging;
 
 use command_line::{Outcome, Output, TargetArgs};
 use ops::subtree::path::child_prefix;

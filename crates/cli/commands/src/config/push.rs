@@ -54,7 +54,7 @@ pub(super) struct Args {
 
 impl Args {
     pub async fn run(&self, connection: &Connection, output: Output) -> Outcome {
-        if self.path == "/" && connection.chroot_len() == 0 && !self.keep {
+        if self.path == "/" && connection.port.chroot().is_empty() && !self.keep {
             return Err(Failure::new(
                 "a push to / would delete all other znodes; name a subtree, or pass --keep",
             ));
@@ -414,7 +414,7 @@ impl Limits {
         let request_bytes = connection.port.settings.max_buffer().unwrap_or(REQUEST_BYTES_DEFAULT);
         Limits {
             transaction_bytes: request_bytes.saturating_sub(REQUEST_OVERHEAD),
-            op_overhead: OP_OVERHEAD + connection.chroot_len(),
+            op_overhead: OP_OVERHEAD + connection.port.chroot().len(),
         }
     }
 

@@ -4,11 +4,16 @@ use std::time::{Duration, SystemTime};
 
 use client::{Client, ErrorCode};
 use command_line::{Failure, Output, escape_controls};
+use futures_util::{StreamExt, stream};
 use ops::subtree::Walk;
+use ops::subtree::path::is_within;
 use recipes::{Contender, LockKind};
 use serde_json::{Value, json};
 
 use super::holder::Holder;
+
+/// How many locks are read at the same time.
+const LOCKS_IN_FLIGHT: usize = 256;
 
 pub(super) async fn print(client: &Client, path: &str, output: Output) -> Result<(), Failure> {
     let contenders = recipes::contenders(client, path).await?;
@@ -25,7 +30,8 @@ pub(super) async fn print_list(client: &Client, root: &str, output: Output) -> R
     // Permits mean nothing without their semaphore.
     let root = root.strip_suffix("/leases").filter(|parent| !parent.is_empty()).unwrap_or(root);
     client.sync(root).await?;
-    let mut walk = Walk::names(client, client.reading(), root);
+    let mut walk = Walk::names(client, root);
+    let mut paths = Vec::new();
     let mut refused = None;
     loop {
         let node = match walk.next().await {
@@ -39,10 +45,20 @@ pub(super) async fn print_list(client: &Client, root: &str, output: Output) -> R
             Err(error) => return Err(error.into()),
             Ok(None) => break,
         };
-        if !node.children.iter().any(|name| name == "leases" || LockKind::of_node(name).is_some()) {
+        if node.children.iter().any(|name| name == "leases" || LockKind::of_node(name).is_some()) {
+            paths.push(node.path);
+        }
+    }
+    let read = |path| async move { (path, recipes::contenders(client, path).await) };
+    let mut locks =
+        stream::iter(paths.iter().map(String::as_str)).map(read).buffered(LOCKS_IN_FLIGHT);
+    let mut semaphore = None;
+    while let Some((path, contenders)) = locks.next().await {
+        // The two children of a semaphore are parts of it, and no locks of their own.
+        if semaphore.is_some_and(|top| is_within(path, top)) {
             continue;
         }
-        match recipes::contenders(client, &node.path).await {
+        match contenders {
             Err(error) if error.code() == Some(ErrorCode::NoAuth) => {
                 refused.get_or_insert(error.into());
             }
@@ -50,11 +66,10 @@ pub(super) async fn print_list(client: &Client, root: &str, output: Output) -> R
                 let mut contenders = contenders?;
                 // Other sequential nodes may have such names, as `block-0000000001` does.
                 contenders.retain(|contender| contender.session.0 != 0);
-                // The two children of a semaphore are parts of it, and no locks of their own.
                 if contenders.iter().any(|contender| contender.kind == LockKind::Permit) {
-                    walk.skip_children();
+                    semaphore = Some(path);
                 }
-                print_lock(&node.path, &contenders, output)?;
+                print_lock(path, &contenders, output)?;
             }
         }
     }

@@ -1,5 +1,7 @@
 //! The plain verbs. Unlike the shell, they print nothing but their result.
 
+pub(crate) mod acl;
+pub(crate) mod edit;
 pub(crate) mod read;
 pub(crate) mod remove;
 pub(crate) mod watch;
@@ -8,10 +10,12 @@ pub(crate) mod write;
 use std::io::{IsTerminal, stdout};
 
 use client::{Client, ErrorCode};
-use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls, write_stdout};
+use command_line::{
+    Failure, Outcome, Output, TargetArgs, escape_controls, exit_code, write_stdout,
+};
 
 /// Runs `work` in one session.
-async fn with_client(
+pub(crate) async fn with_client(
     target: &TargetArgs,
     output: Output,
     work: impl AsyncFnOnce(&Client) -> Result<(), Failure>,
@@ -19,8 +23,13 @@ async fn with_client(
     target.resolve()?.open(output).await?.run_once(work).await.map(|()| 0)
 }
 
+/// A follower may lag behind a write that another server has just acknowledged.
+pub(crate) async fn catch_up(client: &Client, path: &str) -> Result<(), Failure> {
+    Ok(client.sync(path).await.map(drop)?)
+}
+
 /// The error in words, with the next step.
-fn explain(error: client::Error, path: &str, advice_for_missing: &str) -> Failure {
+pub(crate) fn explain(error: client::Error, path: &str, advice_for_missing: &str) -> Failure {
     let path = error.path().unwrap_or(path);
     let message = match error.code() {
         ErrorCode::NoNode => format!("{path} does not exist{advice_for_missing}"),
@@ -29,7 +38,8 @@ fn explain(error: client::Error, path: &str, advice_for_missing: &str) -> Failur
         ErrorCode::BadVersion => format!("{path} has another version; `oxkeeper stat` shows it"),
         _ => return error.into(),
     };
-    Failure { code: Some(error.code()), ..Failure::new(message) }
+    let exit_code = (error.code() == ErrorCode::BadVersion).then_some(exit_code::VERSION_CONFLICT);
+    Failure { code: Some(error.code()), exit_code, ..Failure::new(message) }
 }
 
 /// A pipe or a file gets the bytes as they are. A terminal gets whole lines, and no escape sequence.

@@ -1,19 +1,13 @@
 //! `oxkeeper get`, `ls` and `stat`
 
 use client::{Client, ErrorCode};
-use command_line::{
-    Failure, Outcome, Output, TargetArgs, escape_controls, lenient_znode_path, time_text,
-};
+use command_line::{Failure, Lines, Outcome, Output, TargetArgs, lenient_znode_path, time_text};
 use ops::subtree::path::join;
 use ops::subtree::{self, Walk, data_json, stat_json};
 use serde_json::json;
 
-use super::{explain, print_value, with_client};
-
-/// A follower may lag behind a write that another server has just acknowledged.
-async fn catch_up(client: &Client, path: &str) -> Result<(), Failure> {
-    Ok(client.sync(path).await.map(drop)?)
-}
+use super::{catch_up, explain, print_value, with_client};
+use crate::subtrees::Readable;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -49,11 +43,15 @@ impl Get {
 #[command(after_help = "\
 Examples:
   oxkeeper ls /app      one name a line
+  oxkeeper ls -l /app   with kind, children, bytes and the time of the last change
   oxkeeper ls -R /app   the paths of all descendants")]
 pub struct List {
     /// Print the paths of all descendants
     #[arg(long, short = 'R', short_alias = 'r')]
     recursive: bool,
+    /// Print `e` for an ephemeral, the children, the bytes and the time of the last change
+    #[arg(long, short)]
+    long: bool,
     /// The parent
     #[arg(default_value = "/", value_parser = lenient_znode_path)]
     path: String,
@@ -67,27 +65,44 @@ impl List {
         let failed = |error| explain(error, &self.path, "");
         with_client(&self.target, output, async |client| {
             catch_up(client, path).await?;
-            if self.recursive {
-                let mut walk = Walk::names(client, client.reading(), path);
-                while let Some(node) = walk.next().await.map_err(failed)? {
-                    if node.depth > 0 {
-                        let json =
-                            json!({ "name": subtree::path::name(&node.path), "path": node.path });
-                        output.result(escape_controls(&node.path), &json)?;
-                    }
-                }
-                return Ok(());
+            if self.recursive || self.long {
+                return self.walk(client, output).await;
             }
             let mut names = client.children(path).await.map_err(failed)?;
             names.sort_unstable();
-            names.iter().try_for_each(|name| {
-                output.result(
-                    escape_controls(name),
-                    &json!({ "name": name, "path": join(path, name) }),
-                )
-            })
+            let mut lines = Lines::new(output);
+            for name in &names {
+                lines.result(name, || json!({ "name": name, "path": join(path, name) }))?;
+            }
+            lines.finish()
         })
         .await
+    }
+
+    async fn walk(&self, client: &Client, output: Output) -> Result<(), Failure> {
+        let depth = if self.recursive { usize::MAX } else { 1 };
+        let mut nodes = Readable::new(Walk::names(client, &self.path).down_to(depth), output);
+        let mut lines = Lines::new(output);
+        while let Some(node) = nodes.next().await? {
+            if node.depth == 0 {
+                continue;
+            }
+            let (name, stat) = (subtree::path::name(&node.path), &node.stat);
+            let shown = if self.recursive { &node.path } else { name };
+            if !self.long {
+                lines.result(shown, || json!({ "name": name, "path": node.path }))?;
+                continue;
+            }
+            let kind = if stat.ephemeral_owner == 0 { '-' } else { 'e' };
+            let (children, bytes, time) =
+                (stat.num_children, stat.data_length, time_text(stat.mtime_ms));
+            let text = format!("{kind} {children:>7} {bytes:>8} {time} {shown}");
+            lines.result(
+                &text,
+                || json!({ "name": name, "path": node.path, "stat": stat_json(stat) }),
+            )?;
+        }
+        lines.finish().and(nodes.finish())
     }
 }
 

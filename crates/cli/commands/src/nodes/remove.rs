@@ -1,14 +1,18 @@
 //! `oxkeeper rm`
 
-use client::ErrorCode;
+use client::{Client, ErrorCode};
 use command_line::prompt::confirm;
-use command_line::{Failure, Outcome, Output, TargetArgs, escape_controls, znode_path};
-use ops::subtree::Deletion;
-use ops::subtree::path::is_within;
+use command_line::{ClientPort, Failure, Lines, Outcome, Output, Progress, TargetArgs, znode_path};
+use ops::subtree::path::{OWN_NODES, is_within};
+use ops::subtree::{Deletion, Walk};
 use serde_json::json;
 
 use super::explain;
 use crate::process::report_interruption;
+use crate::subtrees::own_nodes;
+
+/// How often a subtree is listed, if other clients keep creating nodes in it.
+const ROUNDS_MAX: usize = 5;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -17,13 +21,13 @@ Examples:
   oxkeeper rm -r --dry-run /app   list what would be deleted
   oxkeeper rm -r /app             `oxkeeper undelete /app` brings it back")]
 pub struct Args {
-    /// The node
-    #[arg(value_parser = znode_path)]
-    path: String,
+    /// The nodes
+    #[arg(required = true, value_parser = znode_path)]
+    path: Vec<String>,
     /// Delete its descendants too
     #[arg(long, short, short_alias = 'R')]
     recursive: bool,
-    /// Succeed if it does not exist
+    /// Succeed if a node does not exist
     #[arg(long, short)]
     force: bool,
     /// Only if the node has this version
@@ -43,82 +47,167 @@ pub struct Args {
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let target = self.target.resolve()?;
-        let has_chroot = !target.chroot().is_empty();
-        if self.recursive && is_within(&target.full_path(&self.path)?, "/zookeeper") {
-            return Err(Failure::invalid(
-                "/zookeeper belongs to the servers, and cannot be deleted",
-            ));
+        if self.version.is_some() && self.path.len() > 1 {
+            return Err(Failure::invalid("--version is that of one node; name only that one"));
+        }
+        for path in self.path.iter().filter(|_| self.recursive) {
+            if is_within(&target.full_path(path)?, OWN_NODES) {
+                return Err(Failure::invalid(
+                    "/zookeeper belongs to the servers, and cannot be deleted",
+                ));
+            }
         }
         let connection = target.open(output).await?;
         // What to say if the deletion is cut short, while transactions may still be on their way.
         let mut unfinished = None;
-        let deleted = connection.run_once(async |client| {
-            let failed = |error| explain(error, &self.path, "");
-            if !self.recursive {
-                return client.delete(&self.path, self.version).await.map(|()| 1).map_err(failed);
+        let outcome = connection.run_once(async |client| {
+            if self.recursive {
+                self.remove_subtrees(client, &connection.port, &mut unfinished, output).await
+            } else {
+                self.remove_nodes(client, output).await
             }
-            let mut deletion = Deletion::new(client);
-            deletion.chroot_len = connection.chroot_len();
-            client.sync(&self.path).await.map_err(failed)?;
-            // The root stays, and so do the servers' own nodes.
-            let own = (!has_chroot).then_some("/zookeeper");
-            let mut paths = deletion.list(&self.path, own).await.map_err(failed)?;
-            paths.pop_if(|path| path == "/");
-            self.show_plan(&paths, &connection.port.servers, output).await?;
-            if self.dry_run {
-                return Ok(0);
+        });
+        outcome.await.map(|()| 0).map_err(|mut failure| {
+            failure.message.extend(unfinished.map(|text| format!("; {text}")));
+            failure
+        })
+    }
+
+    /// A node that cannot be deleted does not hold up the others.
+    async fn remove_nodes(&self, client: &Client, output: Output) -> Result<(), Failure> {
+        let replies =
+            Vec::from_iter(self.path.iter().map(|path| client.delete(path, self.version)));
+        let mut outcome = Ok(());
+        for (path, reply) in self.path.iter().zip(replies) {
+            match reply.await {
+                Ok(()) => self.print_count(path, 1, output)?,
+                Err(error) if self.is_forced(&error) => self.print_count(path, 0, output)?,
+                Err(error) => {
+                    if let Err(earlier) =
+                        std::mem::replace(&mut outcome, Err(explain(error, path, "")))
+                    {
+                        output.failure(&earlier);
+                    }
+                }
             }
-            report_interruption(output, unfinished.insert(self.partly_deleted(paths.len())))?;
-            let result = deletion.delete(&paths).await;
-            unfinished = None;
-            if let Err(error) = result {
+        }
+        outcome
+    }
+
+    /// All are listed first, so that a wrong path deletes nothing.
+    async fn remove_subtrees(
+        &self,
+        client: &Client,
+        port: &ClientPort,
+        unfinished: &mut Option<String>,
+        output: Output,
+    ) -> Result<(), Failure> {
+        client.sync("/").await?;
+        let mut plans = Vec::new();
+        for top in &self.path {
+            let paths = match list(client, port, top).await {
+                Err(error) if self.is_forced(&error) => Vec::new(),
+                paths => paths.map_err(|error| explain(error, top, ""))?,
+            };
+            self.show_plan(top, &paths, &port.servers, output).await?;
+            plans.push((top, paths));
+        }
+        if self.dry_run {
+            return Ok(());
+        }
+        let total = plans.iter().map(|(_, paths)| paths.len()).sum();
+        report_interruption(output, unfinished.insert(self.partly_deleted(total)))?;
+        let mut deletion = Deletion::new(client);
+        deletion.chroot_len = port.chroot().len();
+        let mut progress = Progress::on_terminal("nodes deleted");
+        deletion.on_deleted = Box::new(move |count| progress.add(count));
+        for (top, paths) in plans {
+            let before = deletion.deleted;
+            if let Err(error) = delete_subtree(&mut deletion, client, port, top, paths).await {
+                *unfinished = None;
                 let mut failure = Failure::from(error);
                 let deleted = deletion.deleted;
-                failure.message += &format!(". {deleted} of {} nodes are deleted", paths.len());
+                failure.message +=
+                    &format!(". {deleted} of {} nodes are deleted", total.max(deleted + 1));
                 return Err(failure);
             }
-            Ok(deletion.deleted)
-        });
-        let deleted = match deleted.await {
-            Err(failure) if self.force && failure.code == Some(ErrorCode::NoNode) => 0,
-            Err(mut failure) => {
-                failure.message.extend(unfinished.map(|text| format!("; {text}")));
-                return Err(failure);
-            }
-            Ok(deleted) => deleted,
-        };
-        if output.is_json && !self.dry_run {
-            output.result("", &json!({ "path": self.path, "deleted": deleted }))?;
+            self.print_count(top, deletion.deleted - before, output)?;
         }
-        Ok(0)
+        *unfinished = None;
+        Ok(())
+    }
+
+    fn is_forced(&self, error: &client::Error) -> bool {
+        self.force && error.code() == ErrorCode::NoNode
+    }
+
+    fn print_count(&self, path: &str, deleted: usize, output: Output) -> Result<(), Failure> {
+        if !self.target.json {
+            return Ok(());
+        }
+        output.result("", &json!({ "path": path, "deleted": deleted }))
     }
 
     fn partly_deleted(&self, count: usize) -> String {
         format!(
             "a part of the {count} nodes at {} may be deleted already. Run the command again to \
              finish, or `oxkeeper undelete` to bring them back",
-            self.path
+            self.path.join(" ")
         )
     }
 
     async fn show_plan(
         &self,
+        top: &str,
         paths: &[String],
         servers: &str,
         output: Output,
     ) -> Result<(), Failure> {
-        let path = &self.path;
         let count = paths.len();
         if self.dry_run {
-            let print =
-                |path: &String| output.result(escape_controls(path), &json!({ "path": path }));
-            paths.iter().rev().try_for_each(print)?;
-            output.note(&format!("would delete {count} nodes at {path} on {servers}"));
-        } else if path == "/" && count > 0 && !self.yes {
+            let mut lines = Lines::new(output);
+            paths
+                .iter()
+                .rev()
+                .try_for_each(|path| lines.result(path, || json!({ "path": path })))?;
+            lines.finish()?;
+            output.note(&format!("would delete {count} nodes at {top} on {servers}"));
+        } else if top == "/" && count > 0 && !self.yes {
             confirm(&format!("this deletes all {count} nodes on {servers}")).await?;
         } else if count > 1 {
-            output.note(&format!("deleting {count} nodes at {path} on {servers}"));
+            output.note(&format!("deleting {count} nodes at {top} on {servers}"));
         }
         Ok(())
     }
+}
+
+/// The paths of a subtree, children first. The root stays, and so do the servers' own nodes.
+async fn list(client: &Client, port: &ClientPort, top: &str) -> Result<Vec<String>, client::Error> {
+    let mut paths = Walk::names(client, top).except(own_nodes(port)).paths_to_delete().await?;
+    paths.pop_if(|path| path == "/");
+    Ok(paths)
+}
+
+/// Deletes `paths`, and then what other clients have created in the subtree meanwhile.
+async fn delete_subtree(
+    deletion: &mut Deletion,
+    client: &Client,
+    port: &ClientPort,
+    top: &str,
+    mut paths: Vec<String>,
+) -> Result<(), client::Error> {
+    for _ in 1..ROUNDS_MAX {
+        match deletion.delete(&paths).await {
+            Err(error) if error.code() == ErrorCode::NotEmpty => {}
+            outcome => return outcome,
+        }
+        paths = match list(client, port, top).await {
+            Err(error) if error.code() == ErrorCode::NoNode => return Ok(()),
+            paths => paths?,
+        };
+    }
+    deletion.delete(&paths).await.map_err(|error| match error.code() {
+        ErrorCode::NotEmpty => error.because("other clients keep creating nodes there"),
+        _ => error,
+    })
 }

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use client::{AclList, CreateMode, ErrorCode, NewNode};
+use client::{AclList, Client, CreateMode, ErrorCode, NewNode, Stat};
 use command_line::prompt::confirm;
 use command_line::{
     Failure, Outcome, Output, TargetArgs, check_piped_value, escape_controls, lenient_znode_path,
@@ -13,6 +13,7 @@ use command_line::{
 use ops::subtree;
 use serde_json::json;
 
+use super::acl::parse_acl;
 use super::{explain, with_client};
 
 #[derive(Debug, clap::Args)]
@@ -35,7 +36,12 @@ impl Value {
     }
 }
 
-fn explain_write(error: client::Error, path: &str, bytes: usize, advice: &str) -> Failure {
+pub(super) fn explain_write(
+    error: client::Error,
+    path: &str,
+    bytes: usize,
+    advice: &str,
+) -> Failure {
     let is_lost = error.code() == ErrorCode::ConnectionLoss;
     let mut failure = explain(error, path, advice);
     if is_lost {
@@ -52,7 +58,7 @@ Examples:
   oxkeeper set /app/config 'workers = 4'
   oxkeeper set /app/config --file config.txt")]
 pub struct Set {
-    /// The node, which must exist
+    /// The node
     #[arg(value_parser = znode_path)]
     path: String,
     #[command(flatten)]
@@ -60,6 +66,9 @@ pub struct Set {
     /// Only if the node has this version
     #[arg(long, short, value_name = "VERSION", value_parser = clap::value_parser!(i32).range(0..))]
     version: Option<i32>,
+    /// Create the node, open to all, if it does not exist
+    #[arg(long, conflicts_with = "version")]
+    create: bool,
     /// Do not ask before changing /
     #[arg(long, short)]
     yes: bool,
@@ -78,8 +87,12 @@ impl Set {
             if path == "/" && !self.yes {
                 confirm("this replaces the value of / (is a variable empty?)").await?;
             }
-            let advice = "; `oxkeeper create` makes it";
-            let stat = client.set(path, &value, self.version).await;
+            let mut stat = client.set(path, &value, self.version).await;
+            let mut advice = "; --create or `oxkeeper create` makes it";
+            if self.create && stat.as_ref().is_err_and(|it| it.code() == ErrorCode::NoNode) {
+                advice = "; `oxkeeper create -p` makes it";
+                stat = create_or_set(client, path, &value).await;
+            }
             let stat = stat.map_err(|error| explain_write(error, path, value.len(), advice))?;
             if output.is_json {
                 output.result("", &json!({ "path": path, "stat": subtree::stat_json(&stat) }))
@@ -88,6 +101,17 @@ impl Set {
             }
         })
         .await
+    }
+}
+
+async fn create_or_set(client: &Client, path: &str, value: &[u8]) -> Result<Stat, client::Error> {
+    match client.create2(path, NewNode::from(CreateMode::Persistent).data(value)).await {
+        Ok((_, stat)) => Ok(stat),
+        Err(error) => match error.code() {
+            ErrorCode::NodeExists => client.set(path, value, None).await,
+            ErrorCode::NoNode => Err(error.at(subtree::path::parent(path).unwrap_or(path))),
+            _ => Err(error),
+        },
     }
 }
 
@@ -132,7 +156,7 @@ impl Create {
             lenient_znode_path(&self.path).map_err(Failure::invalid)?
         };
         let value = self.value.read()?;
-        let acl = self.acl()?;
+        let acl = if self.acl.is_empty() { AclList::open() } else { parse_acl(&self.acl)? };
         let mode = if self.sequential {
             CreateMode::PersistentSequential
         } else if self.container {
@@ -180,27 +204,4 @@ impl Create {
         })
         .await
     }
-
-    fn acl(&self) -> Result<AclList, Failure> {
-        let invalid =
-            || Failure::invalid("--acl must be SCHEME:ID:PERMISSIONS, such as world:anyone:r");
-        if self.acl.iter().any(|entry| has_password(entry)) {
-            return Err(Failure::invalid(
-                "a digest ACL holds a hash, not the password; use --acl auth::cdrwa with --auth",
-            ));
-        }
-        if self.acl.is_empty() {
-            Ok(AclList::open())
-        } else {
-            subtree::parse_acl(&self.acl).ok_or_else(invalid)
-        }
-    }
-}
-
-/// Whether an ACL entry has a password in the place of a digest.
-fn has_password(entry: &str) -> bool {
-    /// The length of SHA-1 in Base64, the shortest digest.
-    const HASH_LEN_MIN: usize = 28;
-    let fields: Vec<_> = entry.split(':').collect();
-    matches!(fields[..], ["digest", _, hash, _] if hash.len() < HASH_LEN_MIN)
 }

@@ -236,7 +236,7 @@ impl<'a> Finder<'a> {
     }
 }
 
-fn continued(attempt: Deletion, retry: Deletion) -> Deletion {
+pub(super) fn continued(attempt: Deletion, retry: Deletion) -> Deletion {
     Deletion {
         last: retry.last,
         end_ms: retry.end_ms,

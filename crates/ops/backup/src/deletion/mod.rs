@@ -115,6 +115,16 @@ pub(crate) fn find(
     }
 }
 
+/// The same deletions, with all those of one session as one. It has no delete of another session.
+pub(crate) fn merged(deletions: Vec<Deletion>, session: SessionId) -> Vec<Deletion> {
+    let (own, mut all): (Vec<_>, Vec<_>) =
+        deletions.into_iter().partition(|deletion| deletion.sessions.contains(&session));
+    let whole = own.into_iter().reduce(finder::continued);
+    all.extend(whole.map(|whole| Deletion { sessions: vec![session], ..whole }));
+    all.sort_by_key(|deletion| deletion.last);
+    all
+}
+
 /// The deletion that no older part of the history can displace.
 pub(crate) fn last_of_path(deletions: &[Deletion]) -> Option<&Deletion> {
     match choose(deletions) {

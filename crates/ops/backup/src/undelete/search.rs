@@ -1,7 +1,7 @@
 //! What an undelete restores.
 
 use ops::Moment;
-use proto::Zxid;
+use proto::{SessionId, Zxid};
 use serde_json::Value;
 
 use crate::deletion::{self, Choice, Deletion};
@@ -21,6 +21,8 @@ const JSON_DELETIONS_MAX: usize = 1000;
 pub enum Undo {
     ByRule,
     Deletion(Zxid),
+    /// All that one session has deleted.
+    Session(SessionId),
     At(Moment),
 }
 
@@ -74,12 +76,24 @@ impl<'a> Search<'a> {
                 return extract(state, path).map(Selection::One);
             }
             Undo::Deletion(id) => self.find(&span, Some(&|all| with_id(all, id)))?,
+            Undo::Session(id) => {
+                let all = self.find(&span, Some(&|all| first_of_session(all, id)))?;
+                deletion::merged(all, id)
+            }
             Undo::ByRule => self.find(&span, Some(&deletion::last_of_path))?,
         };
         let choice = match undo {
             Undo::Deletion(id) => match with_id(&deletions, id) {
                 Some(deletion) => Choice::Certain(deletion),
                 None => refuse!("no deletion in {path} begins at {id}; --list shows them"),
+            },
+            Undo::Session(id) => match first_of_session(&deletions, id) {
+                Some(deletion) => Choice::Certain(deletion),
+                None => refuse!(
+                    "session {id} has deleted nothing in {path} in the history of {}, which is {}",
+                    source.name(),
+                    span.text()
+                ),
             },
             _ if deletions.is_empty() => refuse!(
                 "nothing in {path} was deleted in the history of {}, which is {}. Check the path; \
@@ -125,6 +139,10 @@ impl<'a> Search<'a> {
 
 fn with_id(deletions: &[Deletion], id: Zxid) -> Option<&Deletion> {
     deletions.iter().find(|deletion| deletion.first == id)
+}
+
+fn first_of_session(deletions: &[Deletion], id: SessionId) -> Option<&Deletion> {
+    deletions.iter().find(|deletion| deletion.sessions.contains(&id))
 }
 
 fn describe(mut origin: Origin, chosen: &Deletion, all: &[Deletion]) -> Origin {

@@ -2,12 +2,10 @@
 //!
 //! Counters follow the children, because the servers remove an empty container that has a counter.
 
-use std::collections::VecDeque;
-use std::pin::Pin;
 use std::time::Duration;
 
 use client::{Client, CreateMode, Error, ErrorCode, NewNode, Op, Pending};
-use ops::subtree;
+use ops::subtree::{self, Pipeline};
 use proto::jute::Limits;
 use proto::{AclList, EphemeralType, Id, Stat};
 
@@ -31,7 +29,10 @@ pub(super) async fn apply(
 ) -> Result<Vec<String>, Error> {
     let needs_caller = plan.nodes().any(|(index, _, _)| has_temporary_acl(plan, index));
     let caller = if needs_caller { acl::caller(client).await? } else { Id::default() };
-    let pipeline = Pipeline::default();
+    let pipeline = Writes {
+        sent: Pipeline::with_window(IN_FLIGHT_REQUESTS).with_bytes(IN_FLIGHT_BYTES),
+        tolerated: Vec::new(),
+    };
     let warnings = Vec::new();
     let mut writer = Writer { client, plan, caller, pipeline, warnings, observer };
     writer.delete_extras().await?;
@@ -70,7 +71,7 @@ struct Writer<'a> {
     client: &'a Client,
     plan: &'a Plan<'a>,
     caller: Id,
-    pipeline: Pipeline,
+    pipeline: Writes,
     warnings: Vec<String>,
     observer: &'a dyn Observer,
 }
@@ -223,57 +224,41 @@ fn set(client: &Client, node: &Node) -> Pending<Stat> {
     }
 }
 
-/// Requests that were sent and are not answered yet.
-#[derive(Default)]
-struct Pipeline {
-    in_flight: VecDeque<Sent>,
-    bytes: usize,
+struct Writes {
+    /// Each with the errors that do not end the work.
+    sent: Pipeline<&'static [ErrorCode]>,
     /// The errors that did not end the work, without repetitions.
     tolerated: Vec<Error>,
 }
 
-struct Sent {
-    reply: Pin<Box<dyn Future<Output = Result<(), Error>>>>,
-    bytes: usize,
-    tolerated: &'static [ErrorCode],
-}
-
-impl Pipeline {
+impl Writes {
     async fn send<T: 'static>(
         &mut self,
         reply: Pending<T>,
         bytes: usize,
         tolerated: &'static [ErrorCode],
     ) -> Result<(), Error> {
-        let reply = Box::pin(async { reply.await.map(drop) });
-        self.in_flight.push_back(Sent { reply, bytes, tolerated });
-        self.bytes += bytes;
-        while self.in_flight.len() > IN_FLIGHT_REQUESTS || self.bytes > IN_FLIGHT_BYTES {
-            self.receive().await?;
-        }
+        self.sent.push(tolerated, bytes, reply);
+        while self.sent.is_full() && self.receive().await? {}
         Ok(())
     }
 
     async fn drain(&mut self) -> Result<(), Error> {
-        while !self.in_flight.is_empty() {
-            self.receive().await?;
-        }
+        while self.receive().await? {}
         Ok(())
     }
 
-    async fn receive(&mut self) -> Result<(), Error> {
-        let Some(Sent { reply, bytes, tolerated }) = self.in_flight.pop_front() else {
-            return Ok(());
-        };
-        self.bytes -= bytes;
-        match reply.await {
-            Err(error) if tolerated.contains(&error.code()) => {
+    /// Returns false if nothing was in flight.
+    async fn receive(&mut self) -> Result<bool, Error> {
+        match self.sent.next().await {
+            None => return Ok(false),
+            Some((tolerated, Err(error))) if tolerated.contains(&error.code()) => {
                 if self.tolerated.last().is_none_or(|last| last.path() != error.path()) {
                     self.tolerated.push(error);
                 }
-                Ok(())
             }
-            result => result,
+            Some((_, result)) => result?,
         }
+        Ok(true)
     }
 }

@@ -48,6 +48,11 @@ pub fn is_world_readable(acl: &AclList) -> bool {
     acl.entries().iter().any(|entry| entry.id.is_anyone() && entry.perms & perms::READ != 0)
 }
 
+/// Whether the server has hidden a digest of this ACL. Nobody could use a copy of it.
+pub fn is_masked(acl: &AclList) -> bool {
+    acl.entries().iter().any(|it| it.id.scheme() == "digest" && it.id.text().ends_with(":x"))
+}
+
 /// Whether the ACL that a server shows is `wanted`.
 pub fn is_same_acl(shown: &AclList, wanted: &AclList) -> bool {
     let is_same = |(shown, wanted): (&Acl, &Acl)| {

@@ -1,21 +1,25 @@
 //! Deletes many nodes, in transactions that a server accepts.
 
-use std::collections::VecDeque;
-
 use client::{Client, Error, ErrorCode, Op};
 
-use super::walk::Walk;
+use super::pipeline::Pipeline;
+use super::removable::Seen;
 
 /// Well below the default of `jute.maxbuffer`.
 const TRANSACTION_BYTES: usize = 128 << 10;
 /// What a part of a multi has besides its path.
 const PART_BYTES: usize = 20;
-const IN_FLIGHT_MAX: usize = 10;
+const TRANSACTIONS_IN_FLIGHT: usize = 10;
+/// How many nodes are compared with the plan at once, just before they are deleted.
+const COMPARED_MAX: usize = 2048;
 
-/// A recursive delete, and how far it has come.
+/// A path, and the version that the node must have.
+type Target<'a> = (&'a str, Option<i32>);
+
+/// A deletion of many nodes, and how far it has come.
 pub struct Deletion {
     client: Client,
-    /// The most nodes in one transaction; with 0 each has a request of its own.
+    /// The most nodes in one transaction; with 0 each has a plain request of its own.
     pub batch_nodes: usize,
     /// The most bytes in one transaction.
     pub batch_bytes: usize,
@@ -23,73 +27,133 @@ pub struct Deletion {
     pub chroot_len: usize,
     /// The nodes that are gone, whoever has deleted them.
     pub deleted: usize,
+    /// The nodes that stay, because another client has changed them or given them a child.
+    pub spared: usize,
+    /// Is told of each increase of `deleted`.
+    pub on_deleted: Box<dyn FnMut(u64) + Send + Sync>,
 }
 
 impl Deletion {
     pub fn new(client: &Client) -> Self {
-        let batch_nodes = usize::MAX;
-        let batch_bytes = TRANSACTION_BYTES;
-        Deletion { client: client.clone(), batch_nodes, batch_bytes, chroot_len: 0, deleted: 0 }
-    }
-
-    /// The paths of a subtree, children first, without the subtree at `except`.
-    pub async fn list(&self, root: &str, except: Option<&str>) -> Result<Vec<String>, Error> {
-        let mut walk = Walk::names(&self.client, self.client.reading(), root);
-        let mut paths = Vec::new();
-        while let Some(node) = walk.next().await? {
-            if except == Some(&node.path) { walk.skip_children() } else { paths.push(node.path) }
+        Deletion {
+            client: client.clone(),
+            batch_nodes: usize::MAX,
+            batch_bytes: TRANSACTION_BYTES,
+            chroot_len: 0,
+            deleted: 0,
+            spared: 0,
+            on_deleted: Box::new(|_| ()),
         }
-        paths.reverse();
-        Ok(paths)
     }
 
-    /// Deletes the nodes in this order. It accepts that others delete some of them meanwhile.
+    /// Deletes the nodes in this order. It accepts that others delete some of them meanwhile. If one
+    /// has got a child, the others are still deleted, and the result is NOTEMPTY.
     pub async fn delete(&mut self, paths: &[String]) -> Result<(), Error> {
-        if self.batch_nodes == 0 {
-            return self.delete_singly(paths).await;
-        }
-        let longest = paths.iter().map(String::len).max().unwrap_or(0);
-        let fitting = self.batch_bytes / (longest + self.chroot_len + PART_BYTES);
-        let mut batches = paths.chunks(fitting.clamp(1, self.batch_nodes));
-        let mut sent = VecDeque::new();
-        let mut failed = Vec::new();
-        loop {
-            while failed.is_empty()
-                && sent.len() < IN_FLIGHT_MAX
-                && let Some(batch) = batches.next()
-            {
-                let ops: Vec<_> =
-                    batch.iter().map(|path| Op::Delete { path, version: None }).collect();
-                sent.push_back((batch, self.client.multi(&ops)));
-            }
-            match sent.pop_front() {
-                Some((batch, reply)) => match reply.await {
-                    Ok(_) => self.deleted += batch.len(),
-                    Err(error) => failed.push((batch, error)),
-                },
-                None => match failed.first() {
-                    None => return Ok(()),
-                    Some((_, error)) if error.code() != ErrorCode::NoNode => {
-                        return Err(error.clone());
-                    }
-                    // The later ones have failed because they hold the parents of the first.
-                    Some(_) => {
-                        for (batch, _) in std::mem::take(&mut failed) {
-                            self.delete_singly(batch).await?;
-                        }
-                    }
-                },
-            }
-        }
+        let targets = Vec::from_iter(paths.iter().map(|path| (path.as_str(), None)));
+        self.run(&targets).await?.map_or(Ok(()), Err)
     }
 
-    async fn delete_singly(&mut self, paths: &[String]) -> Result<(), Error> {
-        for path in paths {
-            match self.client.delete(path, None).await {
-                Err(error) if error.code() != ErrorCode::NoNode => return Err(error),
-                _ => self.deleted += 1,
+    /// Deletes those of the nodes, in this order, that are still as they were seen.
+    pub async fn delete_unchanged(&mut self, nodes: &[Seen]) -> Result<(), Error> {
+        for some in nodes.chunks(COMPARED_MAX) {
+            let stats = Vec::from_iter(some.iter().map(|node| self.client.exists(&node.path)));
+            let mut targets = Vec::new();
+            for (node, stat) in some.iter().zip(stats) {
+                match stat.await? {
+                    None => self.count(1),
+                    Some(stat) if stat.mzxid != node.mzxid => self.spared += 1,
+                    Some(_) => targets.push((node.path.as_str(), Some(node.version))),
+                }
             }
+            self.run(&targets).await?;
         }
         Ok(())
     }
+
+    /// Returns why the first spared node was spared.
+    async fn run(&mut self, targets: &[Target<'_>]) -> Result<Option<Error>, Error> {
+        let mut conflict = None;
+        if self.batch_nodes == 0 {
+            self.delete_singly(targets, &mut conflict).await?;
+            return Ok(conflict);
+        }
+        let longest = targets.iter().map(|(path, _)| path.len()).max().unwrap_or(0);
+        let fitting = self.batch_bytes / (longest + self.chroot_len + PART_BYTES);
+        let mut batches = targets.chunks(fitting.clamp(1, self.batch_nodes));
+        let mut pipeline = Pipeline::with_window(TRANSACTIONS_IN_FLIGHT);
+        let mut failed = Vec::new();
+        let mut first_error: Option<Error> = None;
+        loop {
+            while first_error.is_none()
+                && !pipeline.is_full()
+                && let Some(batch) = batches.next()
+            {
+                pipeline.push(batch, 0, self.client.multi(&operations(batch)));
+            }
+            match pipeline.next().await {
+                Some((batch, Ok(()))) => self.count(batch.len()),
+                // The later ones may fail only because they hold the parents of the first.
+                Some((batch, Err(error))) => {
+                    failed.extend_from_slice(batch);
+                    first_error.get_or_insert(error);
+                }
+                None => match first_error.take() {
+                    None => return Ok(conflict),
+                    Some(error) if !is_race(&error) => return Err(error),
+                    Some(_) => {
+                        self.delete_singly(&std::mem::take(&mut failed), &mut conflict).await?
+                    }
+                },
+            }
+        }
+    }
+
+    async fn delete_singly(
+        &mut self,
+        targets: &[Target<'_>],
+        conflict: &mut Option<Error>,
+    ) -> Result<(), Error> {
+        let mut targets = targets.iter();
+        // Without batches, as in Java's shell, nothing is deleted after the first failure.
+        let mut pipeline =
+            if self.batch_nodes == 0 { Pipeline::with_window(1) } else { Pipeline::default() };
+        let mut outcome = Ok(());
+        loop {
+            while outcome.is_ok()
+                && !pipeline.is_full()
+                && let Some(&(path, version)) = targets.next()
+            {
+                if self.batch_nodes == 0 {
+                    pipeline.push((), path.len(), self.client.delete(path, version));
+                } else {
+                    // `undelete` would take a batch after plain deletes for another deletion.
+                    let reply = self.client.multi(&[Op::Delete { path, version }]);
+                    pipeline.push((), path.len(), reply);
+                }
+            }
+            match pipeline.next().await {
+                None => return outcome,
+                Some(((), Err(error))) if !is_race(&error) => outcome = outcome.and(Err(error)),
+                Some(((), Err(error))) if error.code() != ErrorCode::NoNode => {
+                    self.spared += 1;
+                    conflict.get_or_insert(error);
+                }
+                Some(_) => self.count(1),
+            }
+        }
+    }
+
+    fn count(&mut self, nodes: usize) {
+        self.deleted += nodes;
+        (self.on_deleted)(nodes as u64);
+    }
+}
+
+fn operations<'a>(targets: &[Target<'a>]) -> Vec<Op<'a>> {
+    targets.iter().map(|&(path, version)| Op::Delete { path, version }).collect()
+}
+
+/// Whether another client's write has made a delete fail.
+fn is_race(error: &Error) -> bool {
+    matches!(error.code(), ErrorCode::NoNode | ErrorCode::NotEmpty | ErrorCode::BadVersion)
 }

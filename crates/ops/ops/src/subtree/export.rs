@@ -2,6 +2,7 @@
 
 use client::{Client, Error};
 
+use super::path::OWN_NODES;
 use super::record::Record;
 use super::walk::Walk;
 
@@ -13,16 +14,10 @@ pub struct Export<'a> {
 
 impl<'a> Export<'a> {
     pub fn new(client: &'a Client, root: &'a str) -> Self {
-        Export { walk: Walk::contents(client, client.reading(), root), root }
+        Export { walk: Walk::contents(client, root).except(Some(OWN_NODES)), root }
     }
 
     pub async fn next(&mut self) -> Result<Option<Record>, Error> {
-        while let Some(node) = self.walk.next().await? {
-            if node.path != "/zookeeper" || self.root != "/" {
-                return Ok(Some(Record::of(node, self.root)));
-            }
-            self.walk.skip_children();
-        }
-        Ok(None)
+        Ok(self.walk.next().await?.map(|node| Record::of(node, self.root)))
     }
 }

@@ -1,27 +1,32 @@
 //! Creates a subtree from records.
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
-use client::{Acl, AclList, Client, CreateMode, Error, ErrorCode, NewNode, Pending, perms};
+use client::{AclList, Client, CreateMode, Error, ErrorCode, NewNode};
+use recipes::Parents;
 use serde_json::{Value, json};
 
-use super::acl::{gained_permissions, is_same_acl};
+use super::overwrite::{self, Difference, Existing, Overwrites};
+use super::path::parent;
+use super::pipeline::Pipeline;
 use super::record::{Kind, Record};
 use super::sequence::Counters;
 use crate::counted;
 
-/// Limits on what an import has in flight. One node may exceed the byte limit.
-const NODES_MAX: usize = 256;
-const BYTES_MAX: usize = 4 << 20;
+/// Limits on the records that are worked on together. One node may exceed the byte limit.
+const BATCH_NODES: usize = 2048;
+const BATCH_BYTES: usize = 4 << 20;
 
 /// What an import has done.
 #[derive(Debug, Default)]
 pub struct Imported {
     pub created: u64,
     pub overwritten: u64,
+    /// Existing nodes that are equal to their records, or may not be overwritten.
     pub kept: u64,
     pub ephemerals: u64,
+    /// Nodes that the records lack, if the caller has deleted those.
+    pub deleted: u64,
     pub warnings: Vec<String>,
     /// How many existing nodes would get an ACL that allows more, and the first of them.
     pub opened: usize,
@@ -29,53 +34,6 @@ pub struct Imported {
 }
 
 impl Imported {
-    /// Counts what an import of these records would do. Their stats are requested at once, and
-    /// their ACLs, which may be large, `acls_in_flight` at a time.
-    pub async fn predict(
-        &mut self,
-        client: &Client,
-        root: &str,
-        overwrites: bool,
-        acls_in_flight: usize,
-        records: impl IntoIterator<Item = Record>,
-    ) -> Result<(), Error> {
-        let mut stats = Vec::new();
-        for record in records {
-            match record.kind {
-                Kind::Ephemeral => self.ephemerals += 1,
-                _ => stats.push((client.exists(&record.path_below(root)), record)),
-            }
-        }
-        let mut overwritten = Vec::new();
-        for (stat, record) in stats {
-            match stat.await {
-                Ok(None) => self.created += 1,
-                Err(error) if error.code() != ErrorCode::NoAuth => return Err(error),
-                _ if overwrites => overwritten.push(record),
-                _ => self.kept += 1,
-            }
-        }
-        self.overwritten += overwritten.len() as u64;
-        for records in overwritten.chunks(acls_in_flight) {
-            let acls = Vec::from_iter(records.iter().map(|it| client.acl(&it.path_below(root))));
-            for (record, acl) in records.iter().zip(acls) {
-                let old = match acl.await {
-                    Ok((old, _)) => old,
-                    // Who may not read an ACL may not replace it either.
-                    Err(error) if matches!(error.code(), ErrorCode::NoAuth | ErrorCode::NoNode) => {
-                        continue;
-                    }
-                    Err(error) => return Err(error),
-                };
-                if record.acl_list().is_some_and(|new| gained_permissions(&old, &new) != 0) {
-                    self.opened += 1;
-                    self.first_opened.get_or_insert_with(|| record.path_below(root));
-                }
-            }
-        }
-        Ok(())
-    }
-
     /// Says what the predicted import would open.
     pub fn opening(&self) -> Option<String> {
         let first = self.first_opened.as_ref()?;
@@ -102,11 +60,32 @@ impl Imported {
         })
     }
 
+    /// The counts in words.
+    pub fn summary(&self, is_dry_run: bool) -> String {
+        let Imported { created, overwritten, kept, ephemerals, deleted, .. } = self;
+        let pruned = |text: String| if *deleted > 0 { text } else { String::new() };
+        if is_dry_run {
+            let deleted = pruned(format!(" delete {deleted},"));
+            return format!(
+                "Would create {created} nodes, overwrite {overwritten},{deleted} keep {kept} as they \
+                 are, and leave out {ephemerals} ephemerals"
+            );
+        }
+        let deleted = pruned(format!(" {deleted} deleted,"));
+        format!(
+            "{created} nodes created, {overwritten} overwritten,{deleted} {kept} kept as they were, \
+             {ephemerals} ephemerals left out"
+        )
+    }
+
     pub fn to_json(&self) -> Value {
         let Imported { created, overwritten, kept, ephemerals, warnings, .. } = self;
         let mut answer = json!({
             "created": created, "overwritten": overwritten, "kept": kept, "ephemerals": ephemerals
         });
+        if self.deleted > 0 {
+            answer["deleted"] = json!(self.deleted);
+        }
         if !warnings.is_empty() {
             answer["warnings"] = json!(warnings);
         }
@@ -114,23 +93,30 @@ impl Imported {
     }
 }
 
-/// Creates the nodes of an export.
+/// Creates the nodes of an export, and the missing parents of its root.
 pub struct Import<'a> {
     client: &'a Client,
     root: &'a str,
     overwrites: bool,
     may_open: bool,
-    in_flight: VecDeque<Sent>,
-    /// The size of the data in flight.
+    /// Set for a dry run, which tells it what would change.
+    preview: Option<Preview<'a>>,
+    batch: Vec<Entry>,
+    batch_nodes: usize,
+    /// The size of the data in `batch`.
     bytes: usize,
+    parents: Option<Parents>,
     counts: Imported,
     counters: Counters,
 }
 
-struct Sent {
-    path: String,
-    record: Record,
-    answer: Pending<String>,
+type Preview<'a> = Box<dyn FnMut(&str, Difference) + Send + 'a>;
+
+/// A record, and the node that it becomes.
+pub(super) struct Entry {
+    pub path: String,
+    pub acl: AclList,
+    pub record: Record,
 }
 
 impl<'a> Import<'a> {
@@ -140,8 +126,11 @@ impl<'a> Import<'a> {
             root,
             overwrites,
             may_open: false,
-            in_flight: VecDeque::new(),
+            preview: None,
+            batch: Vec::new(),
+            batch_nodes: BATCH_NODES,
             bytes: 0,
+            parents: None,
             counts: Imported::default(),
             counters: Counters::new(super::sequence::DEFAULT_LIMIT, Box::new(|| ())),
         }
@@ -159,14 +148,39 @@ impl<'a> Import<'a> {
         Import { may_open, ..self }
     }
 
+    /// Has at most this many requests in flight.
+    #[must_use]
+    pub fn with_window(self, batch_nodes: usize) -> Self {
+        Import { batch_nodes, ..self }
+    }
+
+    /// Writes nothing, and only counts. `preview` is told of each node that would change.
+    #[must_use]
+    pub fn dry_run(self, preview: impl FnMut(&str, Difference) + Send + 'a) -> Self {
+        Import { preview: Some(Box::new(preview)), ..self }
+    }
+
     pub async fn push(&mut self, record: Record) -> Result<(), Error> {
         let path = record.path_below(self.root);
-        self.counters.observe(&path, &record);
-        self.send(path, record).await?;
-        if self.counters.due() >= NODES_MAX {
-            while let Some(sent) = self.in_flight.pop_front() {
-                self.complete(sent).await?;
-            }
+        if self.preview.is_none() {
+            self.counters.observe(&path, &record);
+        }
+        if record.kind == Kind::Ephemeral {
+            self.counts.ephemerals += 1;
+            return Ok(());
+        }
+        let acl = record.acl_list().ok_or_else(|| {
+            let text = format!("{path}: invalid ACL; expected scheme:id:perms");
+            Error::new(ErrorCode::BadArguments).because(text)
+        })?;
+        if self.parents.is_none() && self.preview.is_none() {
+            self.parents = Some(Parents::create(self.client, self.root, &acl).await?);
+        }
+        let entry = Entry { path, acl, record };
+        self.bytes += entry.data_len();
+        self.batch.push(entry);
+        if self.batch.len() >= self.batch_nodes || self.bytes >= BATCH_BYTES {
+            self.flush().await?;
             self.counters.restore(self.client).await?;
         }
         Ok(())
@@ -177,97 +191,134 @@ impl<'a> Import<'a> {
         mut self,
         mut outcome: Result<(), E>,
     ) -> (Imported, Result<(), E>) {
-        // What was begun before an error is waited for all the same.
-        while let Some(sent) = self.in_flight.pop_front() {
-            let completed = self.complete(sent).await;
-            outcome = outcome.and(completed.map_err(E::from));
-        }
+        // The records before an error are imported all the same.
+        outcome = outcome.and(self.flush().await.map_err(E::from));
         // After an error the import is repeated anyway.
         if outcome.is_ok() {
             self.counters.finish();
             outcome = self.counters.restore(self.client).await.map_err(E::from);
         }
+        if let Some(parents) = self.parents {
+            outcome = outcome.and(parents.finish().await.map_err(E::from));
+        }
         let warnings = self.counters.not_restored.iter().map(ToString::to_string).collect();
         (Imported { warnings, ..self.counts }, outcome)
     }
 
-    /// Sends a create behind that of its parent, without waiting for its reply.
-    async fn send(&mut self, path: String, record: Record) -> Result<(), Error> {
-        let kind = match record.kind {
-            Kind::Plain => NewNode::from(CreateMode::Persistent),
+    async fn flush(&mut self) -> Result<(), Error> {
+        let batch = std::mem::take(&mut self.batch);
+        self.bytes = 0;
+        match (self.overwrites, self.preview.is_some()) {
+            (false, false) => self.create(Vec::from_iter(&batch)).await,
+            (false, true) => self.predict_creation(&batch).await,
+            (true, false) => self.overwrite(&batch).await,
+            (true, true) => self.predict_overwrite(&batch).await,
+        }
+    }
+
+    async fn create(&mut self, entries: Vec<&Entry>) -> Result<(), Error> {
+        let mut pipeline = Pipeline::default();
+        for entry in entries {
+            pipeline.push(entry, 0, self.client.create(&entry.path, entry.new_node()));
+        }
+        let mut outcome = Ok(());
+        while let Some((entry, created)) = pipeline.next().await {
+            match created.map_err(|error| (error.code(), error)) {
+                Ok(()) => self.counts.created += 1,
+                Err((ErrorCode::NodeExists, _)) if !self.overwrites => self.counts.kept += 1,
+                Err((ErrorCode::NoNode, error)) => {
+                    outcome = outcome.and(Err(error.at(parent(&entry.path).unwrap_or("/"))));
+                }
+                Err((_, error)) => outcome = outcome.and(Err(error)),
+            }
+        }
+        outcome
+    }
+
+    async fn overwrite(&mut self, batch: &[Entry]) -> Result<(), Error> {
+        let mut missing = Vec::new();
+        let mut different = Vec::new();
+        let mut refusal = Ok(());
+        for (entry, node) in batch.iter().zip(overwrite::read(self.client, batch).await?) {
+            match node {
+                None => missing.push(entry),
+                Some(node) if node.difference(entry).is_none() => self.counts.kept += 1,
+                Some(node) if node.is_opened_by(entry) && !self.may_open => {
+                    refusal = Err(Error::new(ErrorCode::BadArguments).because(format!(
+                        "{} was not overwritten: the ACL of the export would OPEN it to clients \
+                         that lack access now. To do that, pass --yes",
+                        entry.path
+                    )));
+                    break;
+                }
+                Some(node) => different.push((entry, node)),
+            }
+        }
+        let mut overwrites = Overwrites::new(self.client, different);
+        overwrites.set_data().await;
+        // The new ACL of a parent may forbid this session to create its children.
+        let mut outcome = self.create(missing).await;
+        for overwritten in overwrites.set_acls().await {
+            self.counts.overwritten += u64::from(overwritten.is_ok());
+            outcome = outcome.and(overwritten);
+        }
+        outcome.and(refusal)
+    }
+
+    async fn predict_creation(&mut self, batch: &[Entry]) -> Result<(), Error> {
+        let stats = Vec::from_iter(batch.iter().map(|entry| self.client.exists(&entry.path)));
+        for (entry, stat) in batch.iter().zip(stats) {
+            match stat.await {
+                Ok(None) => self.predict(entry, None),
+                Err(error) if error.code() != ErrorCode::NoAuth => return Err(error),
+                _ => self.counts.kept += 1,
+            }
+        }
+        Ok(())
+    }
+
+    async fn predict_overwrite(&mut self, batch: &[Entry]) -> Result<(), Error> {
+        for (entry, node) in batch.iter().zip(overwrite::read(self.client, batch).await?) {
+            self.predict(entry, node.as_ref());
+        }
+        Ok(())
+    }
+
+    fn predict(&mut self, entry: &Entry, node: Option<&Existing>) {
+        let counts = &mut self.counts;
+        let difference = node.map_or(Some(Difference::Missing), |node| node.difference(entry));
+        match difference {
+            None => counts.kept += 1,
+            Some(Difference::Missing) => counts.created += 1,
+            Some(_) => counts.overwritten += 1,
+        }
+        if node.is_some_and(|node| node.is_opened_by(entry)) {
+            counts.opened += 1;
+            counts.first_opened.get_or_insert_with(|| entry.path.clone());
+        }
+        if let Some((preview, difference)) = self.preview.as_mut().zip(difference) {
+            preview(&entry.path, difference);
+        }
+    }
+}
+
+impl Entry {
+    pub fn data_len(&self) -> usize {
+        self.record.data.as_ref().map_or(0, Vec::len)
+    }
+
+    fn new_node(&self) -> NewNode<'_> {
+        let node = match self.record.kind {
             Kind::Container => NewNode::from(CreateMode::Container),
             Kind::Ttl(ttl_ms) => {
                 NewNode::from(CreateMode::Persistent).ttl(Duration::from_millis(ttl_ms))
             }
-            Kind::Ephemeral => {
-                self.counts.ephemerals += 1;
-                return Ok(());
-            }
+            Kind::Plain | Kind::Ephemeral => NewNode::from(CreateMode::Persistent),
         };
-        while self.in_flight.len() >= NODES_MAX || self.bytes >= BYTES_MAX {
-            let Some(oldest) = self.in_flight.pop_front() else { break };
-            self.complete(oldest).await?;
+        let node = node.acl(self.acl.clone());
+        match &self.record.data {
+            Some(data) => node.data(data),
+            None => node,
         }
-        let acl = record.acl_list();
-        let acl = acl.ok_or_else(|| {
-            let text = format!("{path}: invalid ACL; expected scheme:id:perms");
-            Error::new(ErrorCode::BadArguments).because(text)
-        })?;
-        let mut node = kind.acl(acl);
-        if let Some(data) = &record.data {
-            self.bytes += data.len();
-            node = node.data(data);
-        }
-        let answer = self.client.create(&path, node);
-        self.in_flight.push_back(Sent { path, record, answer });
-        Ok(())
     }
-
-    async fn complete(&mut self, sent: Sent) -> Result<(), Error> {
-        let Sent { path, record, answer } = sent;
-        self.bytes -= record.data.as_ref().map_or(0, Vec::len);
-        match answer.await {
-            Ok(_) => self.counts.created += 1,
-            Err(error) if error.code() != ErrorCode::NodeExists => return Err(error),
-            Err(_) if self.overwrites => {
-                overwrite(self.client, &path, &record, self.may_open).await?;
-                self.counts.overwritten += 1;
-            }
-            Err(_) => self.counts.kept += 1,
-        }
-        Ok(())
-    }
-}
-
-async fn overwrite(
-    client: &Client,
-    path: &str,
-    record: &Record,
-    may_open: bool,
-) -> Result<(), Error> {
-    let (old, stat) = client.acl(path).await?;
-    let new = record.acl_list().unwrap_or_else(|| old.clone());
-    if gained_permissions(&old, &new) != 0 && !may_open {
-        return Err(Error::new(ErrorCode::BadArguments).because(format!(
-            "{path} was not overwritten: the ACL of the export would OPEN it to clients that \
-                 lack access now. To do that, pass --yes"
-        )));
-    }
-    let mut version = stat.aversion;
-    // Readers who lose their access must not see the new value. The final ACL cannot come
-    // first, because it may forbid this session to write.
-    if gained_permissions(&new, &old) & perms::READ != 0 {
-        let unreadable = |entry: &Acl| Acl { perms: entry.perms & !perms::READ, ..entry.clone() };
-        let entries = old.entries().iter().map(unreadable).chain(new.entries().iter().cloned());
-        let interim = AclList::from(Vec::from_iter(entries));
-        version = client.set_acl(path, &interim, Some(version)).await?.aversion;
-    }
-    match &record.data {
-        Some(data) => client.set(path, data, None).await?,
-        None => client.set_null(path, None).await?,
-    };
-    if !is_same_acl(&old, &new) {
-        client.set_acl(path, &new, Some(version)).await?;
-    }
-    Ok(())
 }

@@ -1,26 +1,43 @@
-//! Work on whole subtrees through a client, for the shell, the commands and the console's API: the
-//! walk, recursive delete, export and import, and the text and JSON forms of a node's parts.
+//! Work on whole subtrees through a client, for the shell, the commands and the console's API.
+//!
+//! [`Walk`] reads and [`Pipeline`] writes, each with many requests in flight, so that a distant server
+//! costs few round trips. Everything else here is built on these two.
 
 mod acl;
+mod acl_change;
+pub mod copy;
 mod deletion;
+mod drawing;
 mod export;
+mod filter;
 mod glob;
 mod import;
 mod json;
+mod listing;
+mod overwrite;
 pub mod path;
+mod pipeline;
 mod record;
+mod removable;
 pub mod sequence;
-pub mod traversal;
+mod usage;
 mod walk;
 
 pub use acl::{
-    acl_json, acl_word, gained_permissions, is_same_acl, is_world_readable, parse_acl, permission,
-    permissions,
+    acl_json, acl_word, gained_permissions, is_masked, is_same_acl, is_world_readable, parse_acl,
+    permission, permissions,
 };
+pub use acl_change::AclChange;
 pub use deletion::Deletion;
+pub use drawing::Drawing;
 pub use export::Export;
+pub use filter::Filter;
 pub use glob::matches_glob;
 pub use import::{Import, Imported};
 pub use json::{data_json, parse_data, stat_json};
+pub use overwrite::Difference;
+pub use pipeline::Pipeline;
 pub use record::{InvalidRecord, Kind, Record};
+pub use removable::{Removable, Seen};
+pub use usage::{Share, Usage};
 pub use walk::{Content, Visited, Walk};

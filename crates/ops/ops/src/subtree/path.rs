@@ -4,6 +4,9 @@ use std::cmp::Ordering;
 
 pub use proto::path::{join, parent_node as parent};
 
+/// The top of the nodes that belong to the servers.
+pub const OWN_NODES: &str = "/zookeeper";
+
 /// The last component, which is empty for the root.
 pub fn name(path: &str) -> &str {
     proto::path::name(path).unwrap_or(path)

@@ -3,12 +3,13 @@
 //! A sequential node is numbered by how many children its parent ever had. No request sets that
 //! counter, so an import advances it by creating and deleting a child inside transactions.
 
-use std::collections::VecDeque;
+use std::collections::HashSet;
 use std::fmt;
 
 use client::{Client, CreateMode, Error, ErrorCode, Op, OpResult, Pending, Stat};
 
 use super::path::{is_within, join};
+use super::pipeline::Pipeline;
 use super::record::{Kind, Record};
 
 /// The most that the counter of one node is advanced by, unless `-n` says otherwise.
@@ -18,7 +19,7 @@ pub const DEFAULT_LIMIT: u32 = 1_000_000;
 pub const PLACEHOLDER: &str = "oxkeeper-import-sequence";
 /// Well below the default of `jute.maxbuffer`.
 const TRANSACTION_BYTES: usize = 128 << 10;
-const IN_FLIGHT_MAX: usize = 8;
+const IN_FLIGHT_BYTES: usize = 8 * TRANSACTION_BYTES;
 
 /// The number of the next sequential child, modulo 2^31. A stat's `cversion` counts creations and
 /// deletions.
@@ -35,6 +36,8 @@ pub(crate) struct Counters {
     /// Nodes whose children are all known, and whose counter may be too low.
     due: Vec<Parent>,
     pub not_restored: Vec<NotRestored>,
+    /// The paths of `not_restored`.
+    given_up: HashSet<String>,
 }
 
 struct Parent {
@@ -61,6 +64,7 @@ impl Counters {
             open: Vec::new(),
             due: Vec::new(),
             not_restored: Vec::new(),
+            given_up: HashSet::new(),
         }
     }
 
@@ -91,11 +95,6 @@ impl Counters {
         }
     }
 
-    /// How many nodes wait for [`restore`](Self::restore).
-    pub fn due(&self) -> usize {
-        self.due.len()
-    }
-
     fn close(&mut self, parent: Parent) {
         // Creating the children brings the counter that far.
         if parent.target() > parent.children - parent.ephemerals {
@@ -107,7 +106,7 @@ impl Counters {
     pub async fn restore(&mut self, client: &Client) -> Result<(), Error> {
         let due = std::mem::take(&mut self.due);
         let stats: Vec<_> = due.iter().map(|parent| client.exists(&parent.path)).collect();
-        let mut in_flight = VecDeque::new();
+        let mut pipeline = Pipeline::default().with_bytes(IN_FLIGHT_BYTES);
         for (parent, stat) in due.iter().zip(stats) {
             let stat = match stat.await {
                 Ok(Some(stat)) => stat,
@@ -131,20 +130,17 @@ impl Counters {
             while missing > 0 && !self.gave_up(parent) {
                 let (answer, steps) = advance(client, &parent.path, missing);
                 missing -= steps;
-                in_flight.push_back((parent, answer));
+                pipeline.push(parent, steps as usize * step_bytes(&parent.path), answer);
                 (self.on_transaction)();
-                if in_flight.len() > IN_FLIGHT_MAX
-                    && let Some((parent, answer)) = in_flight.pop_front()
-                    && let Err(error) = answer.await
+                while pipeline.is_full()
+                    && let Some((parent, outcome)) = pipeline.next().await
                 {
-                    self.refused(parent, error)?;
+                    outcome.or_else(|error| self.refused(parent, error))?;
                 }
             }
         }
-        for (parent, answer) in in_flight {
-            if let Err(error) = answer.await {
-                self.refused(parent, error)?;
-            }
+        while let Some((parent, outcome)) = pipeline.next().await {
+            outcome.or_else(|error| self.refused(parent, error))?;
         }
         Ok(())
     }
@@ -168,12 +164,13 @@ impl Counters {
         if !self.gave_up(parent) {
             let path = parent.path.clone();
             let target = parent.target();
+            self.given_up.insert(path.clone());
             self.not_restored.push(NotRestored { path, target, reason });
         }
     }
 
     fn gave_up(&self, parent: &Parent) -> bool {
-        self.not_restored.iter().rev().take(IN_FLIGHT_MAX + 1).any(|one| one.path == parent.path)
+        self.given_up.contains(&parent.path)
     }
 }
 
@@ -203,8 +200,13 @@ impl fmt::Display for NotRestored {
 /// at most.
 pub fn advance(client: &Client, parent: &str, missing: i64) -> (Pending<Vec<OpResult>>, i64) {
     let path = &join(parent, PLACEHOLDER);
-    let steps = missing.min((TRANSACTION_BYTES / (2 * path.len() + 80)).max(1) as i64);
+    let steps = missing.min((TRANSACTION_BYTES / step_bytes(parent)).max(1) as i64);
     (client.multi(&(0..steps).flat_map(|_| step(path)).collect::<Vec<_>>()), steps)
+}
+
+/// What one [`step`] below `parent` adds to a transaction.
+fn step_bytes(parent: &str) -> usize {
+    2 * (parent.len() + 1 + PLACEHOLDER.len()) + 80
 }
 
 /// Advances the counter of the parent of `path`, a [`PLACEHOLDER`], by one.

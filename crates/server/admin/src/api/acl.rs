@@ -5,7 +5,7 @@ use axum::extract::Query;
 use axum::http::StatusCode;
 use client::{AclList, ErrorCode, PageCursor, perms};
 use history::{Reservation, acl_bytes};
-use ops::subtree;
+use ops::subtree::{self, Pipeline};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -86,25 +86,29 @@ async fn set_below(
 ) -> Result<usize> {
     let mut changed = 1;
     let mut failure = None;
-    for some in paths.chunks(window) {
-        let sent: Vec<_> = some.iter().map(|path| caller.client.set_acl(path, acl, None)).collect();
-        for reply in sent {
-            match reply.await {
-                Ok(_) => changed += 1,
-                Err(error) if error.code() == ErrorCode::NoNode => {}
-                Err(error) => failure = failure.or(Some(error)),
-            }
+    let mut unsent = paths.iter();
+    let mut pipeline = Pipeline::with_window(window);
+    loop {
+        while failure.is_none()
+            && !pipeline.is_full()
+            && let Some(path) = unsent.next()
+        {
+            pipeline.push((), 0, caller.client.set_acl(path, acl, None));
         }
-        if let Some(error) = &failure {
-            let state = format!(
-                "{changed} of {} nodes have the new ACL; repeat the change as a user who has READ \
-                 and ADMIN under both ACLs",
-                1 + paths.len()
-            );
-            return Err(Error::part_way(error, &state).with("changed", changed));
+        match pipeline.next().await {
+            None => break,
+            Some(((), Ok(()))) => changed += 1,
+            Some(((), Err(error))) if error.code() == ErrorCode::NoNode => {}
+            Some(((), Err(error))) => failure = failure.or(Some(error)),
         }
     }
-    Ok(changed)
+    let Some(error) = failure else { return Ok(changed) };
+    let state = format!(
+        "{changed} of {} nodes have the new ACL; repeat the change as a user who has READ and ADMIN \
+         under both ACLs",
+        1 + paths.len()
+    );
+    Err(Error::part_way(&error, &state).with("changed", changed))
 }
 
 /// Fails unless the caller can list and change them all. `memory` grows by their paths.
@@ -153,6 +157,6 @@ fn check_count(top: &str, descendants: usize) -> Result<()> {
     if descendants < NODES_MAX {
         return Ok(());
     }
-    let text = format!("{top} has more than {NODES_MAX} nodes; use `oxkeeper cli setAcl -R`");
+    let text = format!("{top} has more than {NODES_MAX} nodes; use `oxkeeper acl set -R`");
     Err(Error::new(StatusCode::PAYLOAD_TOO_LARGE, text).with("path", top))
 }

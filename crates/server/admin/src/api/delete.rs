@@ -1,21 +1,24 @@
 //! `DELETE /api/node`
 
 use axum::extract::Query;
-use client::{ErrorCode, PageCursor};
+use client::{ErrorCode, Stat};
 use history::Reservation;
-use ops::subtree::{self, Deletion};
+use ops::subtree::{Deletion, Removable};
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::api::error::{Error, Result};
 use crate::api::jobs::to_completion;
-use crate::api::memory::{names_bytes, requests_bytes};
+use crate::api::memory::{names_bytes, request_bytes};
 use crate::api::node::stat;
 use crate::api::request::{Caller, NodePath};
+use crate::api::step::Step;
 use crate::json_response;
 
 /// The most nodes in one transaction.
-const BATCH: u32 = 500;
+const BATCH: usize = 500;
+/// What the nodes that are listed and deleted together may take.
+const ROUND_BYTES: usize = 512 << 10;
 /// A delete gives up when other clients have added or removed about this many nodes meanwhile.
 const SURPRISES_MAX: usize = 1000;
 
@@ -40,7 +43,8 @@ pub(crate) async fn delete(caller: Caller, Query(query): Query<Parameters>) -> R
     to_completion(async move {
         let mut deletion = Deletion::new(&caller.client);
         deletion.batch_bytes = caller.access.request_max_bytes() / 2;
-        match delete_by_pages(&caller, &mut deletion, &path, version).await {
+        deletion.batch_nodes = BATCH;
+        match delete_in_rounds(&caller, &mut deletion, &path, version).await {
             Ok(()) => Ok(json_response(&json!({ "deleted": deletion.deleted }))),
             Err(error) => Err(error.with("deleted", deletion.deleted)),
         }
@@ -48,8 +52,8 @@ pub(crate) async fn delete(caller: Caller, Query(query): Query<Parameters>) -> R
     .await
 }
 
-/// Its memory is one page for each level, whatever the size of the subtree.
-async fn delete_by_pages(
+/// Each round deletes the first nodes of a walk, so memory does not grow with the subtree.
+async fn delete_in_rounds(
     caller: &Caller,
     deletion: &mut Deletion,
     top: &str,
@@ -66,24 +70,24 @@ async fn delete_by_pages(
         Err(error) if error.code() == ErrorCode::NotEmpty => {}
         result => return Ok(result.map(|()| deletion.deleted += 1)?),
     }
-    let mut parents = vec![top.to_owned()];
-    let mut conflicts = 0;
-    let mut parents_memory = caller.memory.empty();
-    while let Some(parent) = parents.last() {
-        let (leaves, inner, _memory) = first_children(caller, parent).await?;
-        if leaves.is_empty() && inner.is_empty() {
-            parents.pop();
+    // A round that reaches no leaf is continued at its deepest node.
+    let mut tops = vec![top.to_owned()];
+    let mut tops_memory = caller.memory.empty();
+    while let Some(parent) = tops.last() {
+        let Round { removable, last, _memory } = list_round(caller, parent).await?;
+        match last {
+            None => drop(tops.pop()),
+            Some(deepest) if removable.is_empty() => tops.push(deepest),
+            Some(_) => match deletion.delete(&removable).await {
+                Err(error) if error.code() == ErrorCode::NotEmpty => {}
+                result => result?,
+            },
         }
-        match deletion.delete(&leaves).await {
-            Err(error) if error.code() == ErrorCode::NotEmpty => conflicts += 1,
-            result => result?,
-        }
-        if deletion.deleted + conflicts > expected as usize + SURPRISES_MAX {
+        if deletion.deleted + deletion.spared > expected as usize + SURPRISES_MAX {
             let error = error(ErrorCode::NotEmpty).because("other clients keep changing it");
             return Err(error.into());
         }
-        parents.extend(inner);
-        parents_memory.resize(names_bytes(&parents))?;
+        tops_memory.resize(names_bytes(&tops))?;
     }
     match client.delete(top, Some(version)).await {
         // The server removes an empty container itself.
@@ -93,26 +97,41 @@ async fn delete_by_pages(
     Ok(())
 }
 
-/// Some children without children of their own, some with, and room for requests about them.
-async fn first_children(
-    caller: &Caller,
-    parent: &str,
-) -> Result<(Vec<String>, Vec<String>, Reservation)> {
-    let client = &caller.client;
-    let names = match client.children_page(parent, PageCursor::default(), BATCH).await {
-        Err(error) if error.code() == ErrorCode::NoNode => Vec::new(),
-        page => page?.children,
-    };
-    let memory = caller.memory.reserve(requests_bytes(parent, &names))?;
-    let paths = names.iter().map(|name| subtree::path::join(parent, name));
-    let stats: Vec<_> = paths.map(|path| (client.exists(&path), path)).collect();
-    let mut leaves = Vec::new();
-    let mut inner = Vec::new();
-    for (stat, path) in stats {
-        match stat.await? {
-            Some(stat) if stat.num_children > 0 => inner.push(path),
-            _ => leaves.push(path),
+/// The first descendants of a node.
+struct Round {
+    /// Those whose subtrees were listed to the end, children first.
+    removable: Vec<String>,
+    /// `None` if there is no descendant.
+    last: Option<String>,
+    /// For the requests about them.
+    _memory: Reservation,
+}
+
+async fn list_round(caller: &Caller, top: &str) -> Result<Round> {
+    let mut memory = caller.memory.empty();
+    let mut removable = Removable::default();
+    let mut last = None;
+    let mut bytes = 0;
+    // The server removes an empty container itself.
+    if caller.client.exists(top).await?.is_some() {
+        let mut step = Step::new(caller, top, None, false)?;
+        while bytes < ROUND_BYTES
+            && let Some(node) = step.next().await?
+        {
+            if node.path == top {
+                // A step that ends here would pass for a node without children.
+                step.restart_clock();
+                continue;
+            }
+            if !node.is_readable {
+                return Err(client::Error::new(ErrorCode::NoAuth).at(&node.path).into());
+            }
+            bytes += request_bytes(node.path.len());
+            memory.cover(bytes)?;
+            let stat = Stat { num_children: node.children, ..Stat::default() };
+            removable.add(last.insert(node.path).clone(), &stat);
         }
     }
-    Ok((leaves, inner, memory))
+    let removable = removable.finish().0.into_iter().map(|node| node.path).collect();
+    Ok(Round { removable, last, _memory: memory })
 }

@@ -8,13 +8,13 @@ use std::sync::Arc;
 use axum::body::Bytes;
 use client::{AclList, Data, ErrorCode, PageCursor, Pending, Stat};
 use history::{Reservation, acl_bytes};
-use ops::subtree::traversal::{Level, Reader, Received, Traversal};
 use ops::subtree::{self, Kind, Record};
 use rbac::Coverage;
 
 use crate::api::error::{Error, Result};
 use crate::api::memory::{append_line, names_bytes, request_bytes};
 use crate::api::request::Caller;
+use crate::api::traversal::{Level, Reader, Received, Traversal};
 use crate::counted;
 
 const PAGE: u32 = 10_000;

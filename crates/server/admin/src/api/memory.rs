@@ -160,7 +160,7 @@ async fn read_chunks(
 fn check_length(bytes: usize) -> Result<()> {
     if bytes > BODY_MAX_BYTES {
         let max_mib = BODY_MAX_BYTES >> 20;
-        let text = format!("the body has more than {max_mib} MiB; use `oxkeeper cli import`");
+        let text = format!("the body has more than {max_mib} MiB; use `oxkeeper import`");
         return Err(Error::new(StatusCode::PAYLOAD_TOO_LARGE, text));
     }
     Ok(())

@@ -26,6 +26,7 @@ mod search;
 mod sessions;
 mod step;
 mod transfer;
+mod traversal;
 mod undelete;
 mod users;
 

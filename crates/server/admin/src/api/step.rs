@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use client::{Data, ErrorCode, PageCursor, Pending, Stat, Zxid};
 use history::Reservation;
 use ops::subtree;
-use ops::subtree::traversal::{Level, Reader, Received, Traversal};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -14,6 +13,7 @@ use crate::api::children::is_hidden;
 use crate::api::error::{Error, Result};
 use crate::api::memory::{names_bytes, request_bytes, value_bytes};
 use crate::api::request::{Caller, decode_cursor, encode_cursor};
+use crate::api::traversal::{Level, Reader, Received, Traversal};
 
 const NODES_MAX: u32 = 10_000;
 const TIME_MAX: Duration = Duration::from_secs(1);
@@ -36,6 +36,7 @@ pub(crate) struct Node {
     pub path: String,
     pub children: i32,
     pub data: Option<Data>,
+    pub is_readable: bool,
 }
 
 /// Where a walk is among the children of one node.
@@ -205,6 +206,7 @@ impl Reader for Pages<'_> {
             Read::Stat(stat) => stat.await.and_then(|stat| Ok((None, stat.ok_or_else(missing)?))),
             Read::Data(node) => node.await.map(|(data, stat)| (Some(data), stat)),
         };
+        let is_readable = reply.is_ok();
         let (data, children) = match reply {
             Ok((data, stat)) => {
                 self.last_read.insert(depth, (path.to_owned(), stat.czxid));
@@ -218,7 +220,7 @@ impl Reader for Pages<'_> {
             Err(error) => return Err(error.into()),
         };
         let listing = (children > 0).then(|| self.listing(path, &Place::default())).transpose()?;
-        Ok(Some((Node { path: path.to_owned(), children, data }, listing)))
+        Ok(Some((Node { path: path.to_owned(), children, data, is_readable }, listing)))
     }
 
     /// If the last visited child is gone, those of the same transaction are visited again, so that

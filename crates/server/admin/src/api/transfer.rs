@@ -7,13 +7,11 @@ use axum::extract::Query;
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::IntoResponse;
-use client::AclList;
 use config::text::LineReader;
 use futures_util::{StreamExt, stream};
 use history::Reservation;
 use ops::subtree::{Import, Imported, Record};
 use rbac::Coverage;
-use recipes::Parents;
 use serde::Deserialize;
 use tokio::task::yield_now;
 
@@ -51,8 +49,6 @@ pub(crate) struct ImportQuery {
 /// A body that can be imported.
 struct Checked {
     nodes: usize,
-    /// Of the first record.
-    root_acl: AclList,
     is_granted: bool,
     /// For the import.
     _memory: Reservation,
@@ -80,7 +76,7 @@ struct GroupBytes {
 pub(crate) async fn export(caller: Caller, Query(PathQuery { path }): Query<PathQuery>) -> Result {
     let nodes = caller.client.all_children_number(&path).await?;
     if nodes >= EXPORT_NODES_MAX {
-        let text = format!("it has more than {EXPORT_NODES_MAX} nodes; use `oxkeeper cli export`");
+        let text = format!("it has more than {EXPORT_NODES_MAX} nodes; use `oxkeeper export`");
         return Err(Error::new(StatusCode::PAYLOAD_TOO_LARGE, text).with("path", &*path));
     }
     let slot = caller.api.jobs.export(&caller.access)?;
@@ -113,7 +109,7 @@ pub(crate) async fn import(
         let records = || LineReader::new(&*body).filter_map(|line| Record::parse(&line.ok()?));
         let mut imported = Imported::default();
         if query.dry_run || query.overwrite && !query.confirm {
-            imported = predict(&caller, &query, records()).await?;
+            imported = run(&caller, &query, true, records()).await?;
         }
         let mut openings = Vec::from_iter(imported.opening());
         if checked.is_granted && caller.access.coverage(&query.path) != Coverage::Whole {
@@ -126,7 +122,7 @@ pub(crate) async fn import(
                     format!("{openings}. Nothing was changed; to proceed, pass confirm=true");
                 return Err(Error::new(StatusCode::CONFLICT, text));
             }
-            imported = write(&caller, &query, &checked.root_acl, records()).await?;
+            imported = run(&caller, &query, false, records()).await?;
         }
         if let Some(text) = imported.shortfall() {
             let Imported { created, overwritten, warnings, .. } = imported;
@@ -148,7 +144,6 @@ fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
     let mut memory = caller.memory.reserve(line_bytes)?;
     let mut import = ImportMemory::default();
     let mut parsed_max = 0;
-    let mut root_acl = None;
     let mut is_granted = false;
     for (number, line) in (1..).zip(LineReader::new(body)) {
         let invalid = |why: &str| Error::bad_request(format!("line {number}: {why}"));
@@ -164,19 +159,18 @@ fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
             return Err(invalid("the path must be empty or begin with a slash"));
         }
         let path = ops::znode_path(&record.path_below(root)).map_err(|why| invalid(&why))?;
-        let Some(acl) = record.acl_list().filter(|_| !record.acl.is_empty()) else {
+        if record.acl.is_empty() || record.acl_list().is_none() {
             return Err(invalid("invalid ACL; expected entries of the form scheme:id:perms"));
-        };
+        }
         caller.check_size(&path, record.data.as_deref(), &record.acl)?;
-        root_acl.get_or_insert(acl);
         is_granted |= record.is_granted;
         import.add(path, &record);
     }
-    let Some(root_acl) = root_acl else {
+    if import.records == 0 {
         return Err(Error::bad_request("the body has no records; send the file of an export"));
-    };
+    }
     memory.grow(import.bytes() + parents_bytes(root))?;
-    Ok(Checked { nodes: import.records, root_acl, is_granted, _memory: memory })
+    Ok(Checked { nodes: import.records, is_granted, _memory: memory })
 }
 
 /// The most that a line takes once it is decoded.
@@ -216,32 +210,21 @@ impl ImportMemory {
     }
 }
 
-async fn predict(
+async fn run(
     caller: &Caller,
     query: &ImportQuery,
+    is_dry_run: bool,
     records: impl Iterator<Item = Record>,
 ) -> Result<Imported> {
-    let mut counts = Imported::default();
-    let mut records = records.peekable();
-    while records.peek().is_some() {
-        let batch: Vec<_> =
-            records.by_ref().take(WINDOW).map(|record| Record { data: None, ..record }).collect();
-        yield_now().await;
-        // The caller has room for one large reply.
-        counts.predict(&caller.client, &query.path, query.overwrite, 1, batch).await?;
+    let import = Import::new(&caller.client, &query.path, query.overwrite).opening(query.confirm);
+    // An overwrite reads the existing ACLs, which may be large. The caller has room for one.
+    let spare_replies = if query.overwrite { WINDOW - 1 } else { 0 };
+    let (spare_replies, _replies) =
+        caller.memory.reserve_up_to(spare_replies, caller.reply_max_bytes());
+    let mut import = import.with_window(if query.overwrite { 1 + spare_replies } else { WINDOW });
+    if is_dry_run {
+        import = import.dry_run(|_, _| ());
     }
-    Ok(counts)
-}
-
-async fn write(
-    caller: &Caller,
-    query: &ImportQuery,
-    root_acl: &AclList,
-    records: impl Iterator<Item = Record>,
-) -> Result<Imported> {
-    let parents = Parents::create(&caller.client, &query.path, root_acl).await?;
-    let mut import =
-        Import::new(&caller.client, &query.path, query.overwrite).opening(query.confirm);
     let mut pushed = Ok(());
     for (number, record) in (1..).zip(records) {
         pushed = import.push(record).await;
@@ -254,7 +237,7 @@ async fn write(
         }
     }
     let (imported, outcome) = import.finish(pushed).await;
-    match outcome.and(parents.finish().await) {
+    match outcome {
         Ok(()) => Ok(imported),
         Err(error) => {
             let Imported { created, overwritten, .. } = imported;

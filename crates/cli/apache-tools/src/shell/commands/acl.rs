@@ -1,10 +1,7 @@
 //! The shell's commands for ACLs and logins.
 
-use std::cell::Cell;
-
 use client::{Acl, AclList, Id};
-use ops::subtree::path::join;
-use ops::subtree::{self, Walk};
+use ops::subtree::{self, AclChange};
 use serde_json::json;
 
 use super::{Context, version};
@@ -61,24 +58,19 @@ async fn set_recursively(
     acl: &AclList,
     version: Option<i32>,
 ) -> Outcome {
-    let has_failed = Cell::new(false);
-    let set = async |path: &str| match cx.client.set_acl(path, acl, version).await {
-        Ok(_) => cx.console.json(|| json!({ "path": path })),
+    let mut has_failed = false;
+    let change = AclChange { client: cx.client, acl, version, except: None };
+    let report = |path: &str, outcome: Result<(), client::Error>| match outcome {
+        Ok(()) => cx.console.json(|| json!({ "path": path })),
         Err(error) => {
-            has_failed.set(true);
+            has_failed = true;
             cx.console.part(exception_text(&error));
             cx.console.json(|| json!({ "path": path, "error": error.code().name() }));
         }
     };
     cx.client.get(root).await?;
-    set(root).await;
-    let mut walk = Walk::names(cx.client, cx.client.reading(), root);
-    while let Some(node) = walk.next().await? {
-        for name in &node.children {
-            set(&join(&node.path, name)).await;
-        }
-    }
-    if has_failed.get() { cx.after_printed_error("setAcl") } else { Ok(()) }
+    change.run(root, report).await?;
+    if has_failed { cx.after_printed_error("setAcl") } else { Ok(()) }
 }
 
 pub(super) async fn who_am_i(cx: &Context<'_>) -> Outcome {

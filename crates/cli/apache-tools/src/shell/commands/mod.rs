@@ -4,7 +4,7 @@ mod acl;
 mod diff;
 mod ensemble;
 mod export_import;
-mod multi;
+pub(super) mod multi;
 mod quota;
 mod reads;
 mod search;
@@ -16,8 +16,9 @@ use std::io;
 use std::path::PathBuf;
 
 use client::{Client, ErrorCode, Identity, Watching};
-use command_line::ClientPort;
+use command_line::exports::Server;
 use command_line::prompt::confirm;
+use command_line::{ClientPort, Output};
 
 use crate::commons_cli::Arguments;
 use crate::shell::console::Console;
@@ -44,6 +45,11 @@ pub(crate) struct Context<'a> {
 }
 
 impl Context<'_> {
+    fn server(&self) -> Server<'_> {
+        let output = Output { name: "cli", is_json: self.console.is_json(), is_quiet: false };
+        Server { client: self.client, port: self.port, output }
+    }
+
     /// The outcome of a command that has printed an error but succeeds in the Java shell.
     fn after_printed_error(&self, command: &str) -> Outcome {
         if self.fails_fast { Err(Failure::new(format!("{command} failed"))) } else { Ok(()) }

@@ -27,7 +27,11 @@ enum Action {
 }
 
 pub(super) async fn multi(cx: &Context<'_>, args: &Arguments) -> Outcome {
-    let file = args.words.get(1).map_or("-", String::as_str);
+    commit_script(cx, args.words.get(1).map_or("-", String::as_str)).await
+}
+
+/// `file` is `-` for standard input.
+pub(crate) async fn commit_script(cx: &Context<'_>, file: &str) -> Outcome {
     let name = if file == "-" { "standard input" } else { file };
     let at_line = |line: usize, failure: Failure| Failure {
         text: format!("{name}, line {line}: {}", failure.text.trim_end()),

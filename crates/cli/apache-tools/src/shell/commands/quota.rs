@@ -164,7 +164,7 @@ async fn create_missing(client: &Client, path: &str) -> Result<(), Error> {
 /// Quotas do not nest.
 async fn check_not_nested(cx: &Context<'_>, path: &str) -> Outcome {
     let folder = format!("{ROOT}{path}");
-    let mut walk = Walk::names(cx.client, cx.client.reading(), &folder);
+    let mut walk = Walk::names(cx.client, &folder);
     loop {
         match walk.next().await {
             Ok(Some(node)) if node.path != folder && has_limits(&node.children) => {

@@ -101,7 +101,7 @@ async fn ls_recursively(cx: &Context<'_>, root: &str, watches: bool) -> Outcome 
         cx.console.json(|| json!({ "path": path }));
     };
     show(root);
-    let mut walk = Walk::names(cx.client, reads, root);
+    let mut walk = Walk::watching(cx.client, reads, root);
     while let Some(node) = walk.next().await? {
         node.children.iter().for_each(|name| show(&join(&node.path, name)));
     }

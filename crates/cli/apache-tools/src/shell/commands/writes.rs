@@ -5,7 +5,7 @@ use std::time::Duration;
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD, Engine};
 use client::clickhouse::{Change, Feature, REMOVED_NODES_MAX};
 use client::{AclList, CreateMode, ErrorCode, NewNode, Op};
-use ops::subtree::{self, Deletion};
+use ops::subtree::{self, Deletion, Walk};
 use serde_json::json;
 
 use super::{Context, acl, number, version, write_failure};
@@ -157,7 +157,7 @@ pub(super) async fn delete_all(cx: &Context<'_>, args: &Arguments) -> Outcome {
     }
     let mut deletion = Deletion::new(cx.client);
     deletion.batch_nodes = usize::try_from(batch.unwrap_or(BATCH)).unwrap_or(0);
-    let paths = deletion.list(&args.words[1], None).await?;
+    let paths = Walk::names(cx.client, &args.words[1]).paths_to_delete().await?;
     let is_done = match deletion.delete(&paths).await {
         Err(error) if deletion.batch_nodes == 0 => return Err(error.into()),
         result => result.is_ok(),

@@ -9,11 +9,12 @@ use std::time::{Duration, Instant};
 
 use axum::http::StatusCode;
 use history::{History, Recording};
+use ops::subtree::copy::Node;
 use ops::subtree::path::relative;
 use proto::jute::Reader;
 use proto::{AclList, OpCode, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 
-use super::plan::{Node, Plan};
+use super::plan::Plan;
 use crate::api::error::{Error, Result};
 use crate::api::jobs::on_thread;
 use crate::api::request::Caller;

@@ -2,25 +2,27 @@
 
 mod late_acls;
 mod plan;
-mod transaction;
-mod writer;
 
 use std::sync::Arc;
 
 use axum::extract::Query;
 use axum::http::StatusCode;
+use ops::subtree::copy::{Action, Writer};
 use recipes::Parents;
 use serde::Deserialize;
 use serde_json::json;
 
 use self::late_acls::LateAcls;
-use self::plan::{Action, Plan};
-use self::writer::Writer;
-use crate::api::error::{Error, Result};
+use self::plan::Plan;
+use crate::api::error::{Error, Result, is_outcome_unknown};
 use crate::api::jobs::to_completion;
-use crate::api::memory::parents_bytes;
+use crate::api::memory::{parents_bytes, request_bytes};
 use crate::api::request::{Caller, NodePath};
 use crate::json_response;
+
+/// A transaction is in its parts, its request, the send buffer and the request's future.
+const TRANSACTION_COPIES: usize = 4;
+const READS_IN_FLIGHT: usize = 256;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -44,8 +46,13 @@ pub(crate) async fn move_subtree(caller: Caller, Query(query): Query<Parameters>
 async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
     let Parameters { path, to, dry_run, confirm } = query;
     let plan = Plan::new(&caller, &path, &to, action).await?;
-    let mut writer = Writer::new(&caller, &plan)?;
-    let _memory = caller.memory.reserve(parents_bytes(&to))?;
+    let nodes = &plan.nodes.list;
+    let request_max_bytes = caller.access.request_max_bytes();
+    let mut writer = Writer::new(&caller.client, nodes, action, request_max_bytes, READS_IN_FLIGHT);
+    let longest = nodes.iter().map(|node| node.source.len()).fold(0, usize::max);
+    let reads = READS_IN_FLIGHT.min(nodes.len()) * request_bytes(longest);
+    let transactions = TRANSACTION_COPIES * writer.transaction_bytes();
+    let _memory = caller.memory.reserve(transactions + reads + parents_bytes(&to))?;
     if !dry_run {
         if plan.opens && !confirm {
             let text =
@@ -55,13 +62,16 @@ async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
         let parents = Parents::create(&caller.client, &to, &plan.top().acl).await?;
         let late_acls = (action == Action::Move).then(|| LateAcls::watch(&caller));
         let written = writer.write().await;
-        written.and(parents.finish().await).map_err(|error| writer.failure(error))?;
+        written.and(parents.finish().await).map_err(|error| {
+            let error = Error::part_way(&error, &writer.state(is_outcome_unknown(&error)));
+            error.with("created", writer.created).with("deleted", writer.deleted)
+        })?;
         if let Some(late_acls) = late_acls {
             late_acls.take_along(&caller, &plan).await?;
         }
     }
     Ok(json_response(&json!({
-        "nodes": plan.nodes.len(),
+        "nodes": nodes.len(),
         "ephemerals": plan.ephemerals,
         "warnings": plan.warnings,
         "dry_run": dry_run,

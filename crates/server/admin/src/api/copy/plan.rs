@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use axum::http::StatusCode;
-use client::{Acl, AclList, ErrorCode, Stat, perms};
+use client::{ErrorCode, Stat, perms};
 use history::{Reservation, acl_bytes};
-use ops::subtree::path::{is_within, join, parent};
-use ops::subtree::sequence::{self, DEFAULT_LIMIT, PLACEHOLDER};
-use ops::subtree::{Kind, Record};
+use ops::subtree::copy::{Action, Node, Nodes};
+use ops::subtree::path::{is_within, parent};
+use ops::subtree::sequence::DEFAULT_LIMIT;
+use ops::subtree::{Kind, Record, is_masked};
 use proto::EphemeralType;
 
 use crate::api::error::{Error, Result};
@@ -17,32 +18,15 @@ use crate::api::request::Caller;
 const NODES_MAX: usize = 100_000;
 const BYTES_MAX: usize = 128 << 20;
 
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Action {
-    Copy,
-    Move,
-}
-
 pub(super) struct Plan {
     pub action: Action,
     /// Parents first, without ephemerals, and never empty.
-    pub nodes: Vec<Node>,
+    pub nodes: Nodes,
     pub ephemerals: usize,
     pub warnings: Vec<String>,
     /// Whether nodes leave the protection of a grant. The first warning then says so.
     pub opens: bool,
     memory: Reservation,
-}
-
-pub(super) struct Node {
-    pub source: String,
-    pub target: String,
-    pub data: Option<Vec<u8>>,
-    pub acl: AclList,
-    pub stat: Stat,
-    pub kind: EphemeralType,
-    /// What the sequence counter of the target lacks when its children have been created.
-    pub steps: usize,
 }
 
 impl Plan {
@@ -51,7 +35,7 @@ impl Plan {
         let memory = caller.memory.empty();
         let mut plan = Plan {
             action,
-            nodes: Vec::new(),
+            nodes: Nodes::default(),
             ephemerals: 0,
             warnings: Vec::new(),
             opens: false,
@@ -60,8 +44,10 @@ impl Plan {
         plan.read(caller, from, to).await?;
         plan.limit_steps(caller)?;
         let moved_from = (action == Action::Move).then_some(from);
-        let bytes = plan.nodes.iter().map(Node::data_len).sum();
-        if let Some(top) = caller.access.exceeded_quota(moved_from, to, plan.nodes.len(), bytes) {
+        let bytes = plan.nodes.list.iter().map(Node::data_len).sum();
+        if let Some(top) =
+            caller.access.exceeded_quota(moved_from, to, plan.nodes.list.len(), bytes)
+        {
             let text = format!(
                 "{from} does not fit into the quota of {top}. Nothing was changed; raise the quota, or choose another path"
             );
@@ -75,12 +61,11 @@ impl Plan {
     }
 
     pub fn top(&self) -> &Node {
-        &self.nodes[0]
+        &self.nodes.list[0]
     }
 
     async fn read(&mut self, caller: &Arc<Caller>, from: &str, to: &str) -> Result<()> {
         let mut export = Export::new(caller.clone(), from);
-        let mut ancestors = Vec::<usize>::new();
         let mut bytes = 0;
         while let Some((record, stat, _memory)) = export.next_node().await? {
             if record.kind == Kind::Ephemeral {
@@ -88,16 +73,11 @@ impl Plan {
                 continue;
             }
             caller.check_size(&record.path_below(to), record.data.as_deref(), &record.acl)?;
-            let node = Node::new(caller, record, stat, from, to)?;
+            let node = node_of(caller, record, stat, from, to)?;
             self.check_access(caller, &node)?;
-            bytes += node.memory_bytes();
-            check_limits(from, self.nodes.len() + 1, bytes)?;
+            bytes += memory_bytes(&node);
+            check_limits(from, self.nodes.list.len() + 1, bytes)?;
             self.memory.cover(bytes)?;
-            while ancestors.pop_if(|at| self.nodes[*at].source != node.source_parent()).is_some() {}
-            if let Some(&at) = ancestors.last() {
-                self.nodes[at].steps = self.nodes[at].steps.saturating_sub(1);
-            }
-            ancestors.push(self.nodes.len());
             self.nodes.push(node);
         }
         Ok(())
@@ -105,7 +85,7 @@ impl Plan {
 
     fn leave_out(&mut self, ephemeral: &str) -> Result<()> {
         let advice = match self.action {
-            _ if self.nodes.is_empty() => "create a node with its data instead",
+            _ if self.nodes.list.is_empty() => "create a node with its data instead",
             Action::Move => "stop its client first, or make a copy, which leaves it out",
             Action::Copy => {
                 self.ephemerals += 1;
@@ -123,13 +103,10 @@ impl Plan {
             let is_allowed = caller.access.would_allow(path, acl_of, wanted);
             if is_allowed { Ok(()) } else { Err(Error::lacks_permission(path, need)) }
         };
-        // Nobody could use a copy that has the mask in place of the hash.
-        let is_masked =
-            |entry: &Acl| entry.id.scheme() == "digest" && entry.id.text().ends_with(":x");
-        if node.acl.entries().iter().any(is_masked) {
+        if is_masked(&node.acl) {
             require(source, source, perms::ADMIN, "reading the digests of its ACL needs ADMIN")?;
         }
-        let acl_of = if self.nodes.is_empty() { target } else { above };
+        let acl_of = if self.nodes.list.is_empty() { target } else { above };
         require(target, acl_of, perms::CREATE, "creating it needs CREATE on its parent")?;
         if self.action == Action::Move {
             for wanted in [perms::READ, perms::CREATE, perms::DELETE] {
@@ -152,7 +129,7 @@ impl Plan {
         let mut left = DEFAULT_LIMIT as usize;
         let mut first = None;
         let mut count = 0;
-        for node in self.nodes.iter_mut().filter(|node| node.steps > 0) {
+        for node in self.nodes.list.iter_mut().filter(|node| node.steps > 0) {
             let may = |wanted| caller.access.would_allow(&node.target, &node.source, wanted);
             let reason = if !may(perms::CREATE) || !may(perms::DELETE) {
                 "that needs CREATE and DELETE on it".to_owned()
@@ -181,35 +158,20 @@ impl Plan {
     }
 }
 
-impl Node {
-    fn new(caller: &Caller, record: Record, stat: Stat, from: &str, to: &str) -> Result<Self> {
-        let source = record.path_below(from);
-        let target = record.path_below(to);
-        let invalid = || client::Error::new(ErrorCode::InvalidAcl).at(&source);
-        let acl = record.acl_list().ok_or_else(invalid)?;
-        let steps = sequence::counter(&stat).unsigned_abs() as usize;
-        // A move notices later that a node has gone.
-        let kind = caller.access.ephemeral_type(&source).unwrap_or(EphemeralType::Void);
-        Ok(Node { source, target, data: record.data, acl, stat, kind, steps })
-    }
+fn node_of(caller: &Caller, record: Record, stat: Stat, from: &str, to: &str) -> Result<Node> {
+    let source = record.path_below(from);
+    let target = record.path_below(to);
+    let invalid = || client::Error::new(ErrorCode::InvalidAcl).at(&source);
+    let acl = record.acl_list().ok_or_else(invalid)?;
+    // A move notices later that a node has gone.
+    let kind = caller.access.ephemeral_type(&source).unwrap_or(EphemeralType::Void);
+    Ok(Node { source, target, data: record.data, acl, stat, kind, steps: 0 })
+}
 
-    pub fn source_parent(&self) -> &str {
-        parent(&self.source).unwrap_or("/")
-    }
-
-    pub fn placeholder(&self) -> String {
-        join(&self.target, PLACEHOLDER)
-    }
-
-    pub fn data_len(&self) -> usize {
-        self.data.as_ref().map_or(0, Vec::len)
-    }
-
-    /// In a vector that may be half empty.
-    fn memory_bytes(&self) -> usize {
-        let paths = self.source.capacity() + self.target.capacity();
-        2 * size_of::<Node>() + paths + self.data_len() + acl_bytes(&self.acl)
-    }
+/// In a vector that may be half empty.
+fn memory_bytes(node: &Node) -> usize {
+    let paths = node.source.capacity() + node.target.capacity();
+    2 * size_of::<Node>() + paths + node.data_len() + acl_bytes(&node.acl)
 }
 
 async fn check_paths(caller: &Caller, from: &str, to: &str) -> Result<()> {
@@ -241,7 +203,7 @@ fn check_limits(top: &str, nodes: usize, bytes: usize) -> Result<()> {
         return Ok(());
     }
     let text = format!(
-        "{top} has more than {NODES_MAX} nodes or {} MiB; use `oxkeeper cli export` and `import`",
+        "{top} has more than {NODES_MAX} nodes or {} MiB; use `oxkeeper cp` or `oxkeeper mv`",
         BYTES_MAX >> 20
     );
     Err(Error::new(StatusCode::PAYLOAD_TOO_LARGE, text).with("path", top))

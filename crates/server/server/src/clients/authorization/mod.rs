@@ -16,7 +16,7 @@ use admin_types::query::Query;
 use admin_types::{limits, slow};
 use peer::Frame;
 use proto::jute::{Put, Reader};
-use proto::{ErrorCode, OpCode, Stat, perms};
+use proto::{EphemeralType, ErrorCode, OpCode, Stat, perms};
 use tracing::warn;
 use tree::{DataTree, NodeId};
 
@@ -93,6 +93,10 @@ impl RequestHandler<'_> {
         if kind == AdminRequest::ReadCoverage {
             let held_back = self.apply_limits(conn, request, Some(tree));
             return held_back.unwrap_or_else(|| self.serve_coverage(conn, request, tree));
+        }
+        if kind == AdminRequest::ReadKind {
+            let held_back = self.apply_limits(conn, request, Some(tree));
+            return held_back.unwrap_or_else(|| self.serve_kind(conn, request, tree));
         }
         let attempt = kind.attempt(conn);
         let root = tree.node(NodeId::ROOT).acl();
@@ -248,6 +252,29 @@ impl RequestHandler<'_> {
         };
         let coverage = self.shared.rules.access.table().coverage(top);
         self.reply_with_data(conn, request, tree, coverage.name().as_bytes())
+    }
+
+    fn serve_kind(&mut self, conn: &mut Conn, request: Asked<'_>, tree: &DataTree) -> Taken {
+        let asked = String::from_utf8_lossy(first_path(request.body).unwrap_or_default());
+        let path = match asked.strip_prefix(proto::path::KIND_PREFIX) {
+            Some("") | None => "/",
+            Some(path) => path,
+        };
+        let node = tree.find(path).map(|id| tree.node(id));
+        let rules = &self.shared.rules;
+        if node
+            .is_some_and(|node| !rules.allows(path, node.acl(), perms::READ, conn.principal().ids))
+        {
+            return self.refuse_request(conn, request, tree, ErrorCode::NoAuth);
+        }
+        let kind = match node.map(|node| node.ephemeral_type()) {
+            None => "missing".to_owned(),
+            Some(EphemeralType::Void) => "persistent".to_owned(),
+            Some(EphemeralType::Session) => "ephemeral".to_owned(),
+            Some(EphemeralType::Container) => "container".to_owned(),
+            Some(EphemeralType::Ttl(ttl_ms)) => format!("ttl {ttl_ms}"),
+        };
+        self.reply_with_data(conn, request, tree, kind.as_bytes())
     }
 
     /// Answers a getData or setData for a node that is not in the tree.

@@ -40,6 +40,8 @@ pub(in crate::clients) enum AdminRequest {
     /// A read of whether grants protect a path. Whoever copies its nodes must know that, and a
     /// refused read would tell as much.
     ReadCoverage,
+    /// A read of whether a node is a container or has a TTL, which a copy of it must keep.
+    ReadKind,
 }
 
 impl AdminRequest {
@@ -92,6 +94,7 @@ impl AdminRequest {
             OpCode::GetData if path.starts_with(rbac::COVERAGE_PREFIX.as_bytes()) => {
                 Some(Self::ReadCoverage)
             }
+            OpCode::GetData if is_within(path, path::KIND_PREFIX) => Some(Self::ReadKind),
             _ if op.path_access().is_none() => None,
             _ if rbac::is_node(path) => Some(Self::Users),
             _ if op.is_write() && is_quota(path) => Some(Self::ChangeQuota),
@@ -104,6 +107,7 @@ impl AdminRequest {
     pub(super) fn attempt(self, conn: &Conn) -> Attempt<'_> {
         let (capability, operation, znode) = match self {
             Self::ReadLoad => (Capability::Observe, "load", query::NODE),
+            Self::ReadKind => (Capability::Observe, "kind", path::KIND_PREFIX),
             Self::ReadLimits | Self::ChangeLimits | Self::ChangeLimitsAndOthers => {
                 (Capability::Operate, "limits", limits::NODE)
             }
@@ -124,11 +128,15 @@ impl AdminRequest {
     }
 }
 
+fn is_within(path: &[u8], top: &str) -> bool {
+    matches!(path.strip_prefix(top.as_bytes()), Some([] | [b'/', ..]))
+}
+
 fn is_quota(path: &[u8]) -> bool {
-    matches!(path.strip_prefix(path::QUOTA.as_bytes()), Some([] | [b'/', ..]))
+    is_within(path, path::QUOTA)
 }
 
 /// The node or anything below it; a child would keep it from being deleted.
 fn is_limits(path: &[u8]) -> bool {
-    matches!(path.strip_prefix(limits::NODE.as_bytes()), Some([] | [b'/', ..]))
+    is_within(path, limits::NODE)
 }

@@ -1,24 +1,31 @@
 //! Reads an export.
 
+use std::fs::File;
 use std::io::{BufReader, Read};
+use std::path::Path;
 
 use config::text::LineReader;
+use ops::Failure;
 use ops::subtree::Record;
 use tokio::sync::mpsc::{Receiver, channel};
-
-use crate::shell::failure::Failure;
 
 /// How many records are read ahead.
 const PREFETCH: usize = 256;
 
 /// The records of an export, read on a separate thread: a slow producer must not stall the
 /// session.
-pub(crate) struct Records {
+pub struct Records {
     records: Receiver<Result<Record, Failure>>,
     peeked: Option<Result<Record, Failure>>,
 }
 
 impl Records {
+    pub fn open(file: &Path) -> Result<Self, Failure> {
+        let name = file.display().to_string();
+        let input = File::open(file).map_err(|error| Failure::new(format!("{name}: {error}")))?;
+        Ok(Records::read(input, name))
+    }
+
     /// `name` is for error messages.
     pub fn read(input: impl Read + Send + 'static, name: String) -> Self {
         let (sender, records) = channel(PREFETCH);
@@ -97,7 +104,7 @@ mod tests {
             assert_eq!(read.next().await.unwrap().as_ref(), Some(record));
         }
         let error = read.next().await.unwrap_err();
-        assert_eq!(error.text, "x, line 3: not a valid export record");
+        assert_eq!(error.message, "x, line 3: not a valid export record");
         let acl = records[1].acl_list().unwrap();
         assert_eq!((acl.entries()[0].id.text(), acl.entries()[1].id.text()), ("a:b=", "::1"));
     }

@@ -1,14 +1,17 @@
-//! The order and the pipelining of every walk through a subtree. A [`Reader`] makes the requests.
+//! The order of the API's walks. A [`Reader`] makes the requests.
+//!
+//! The server is in this process, so there is no round trip to save, as `ops::subtree::Walk` does.
+//! These walks must instead stay within a caller's memory, and be continued by a later request.
 
 use std::collections::VecDeque;
 
-use super::path::join;
+use ops::subtree::path::join;
 
 /// The most siblings that are requested ahead of their replies.
 const READ_AHEAD_MAX: usize = 64;
 
 /// What a walk reads of each node, and how it lists children.
-pub trait Reader {
+pub(crate) trait Reader {
     /// Requests about one node that are sent.
     type Request;
     type Node;
@@ -46,10 +49,10 @@ pub trait Reader {
 }
 
 /// A node, and its children if they are to be visited.
-pub type Received<R> = (<R as Reader>::Node, Option<<R as Reader>::Listing>);
+pub(crate) type Received<R> = (<R as Reader>::Node, Option<<R as Reader>::Listing>);
 
 /// Visits parents first, and siblings in the order of their listing.
-pub struct Traversal<R: Reader> {
+pub(crate) struct Traversal<R: Reader> {
     pub reader: R,
     /// The root of the walk, until it has been visited.
     root: Option<String>,
@@ -59,7 +62,7 @@ pub struct Traversal<R: Reader> {
 }
 
 /// The children of a node between the root and the present node.
-pub struct Level<R: Reader> {
+pub(crate) struct Level<R: Reader> {
     pub parent: String,
     pub listing: R::Listing,
     /// The child that was visited last.

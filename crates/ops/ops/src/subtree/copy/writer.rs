@@ -3,75 +3,80 @@
 //! Invariant: a source node is deleted only with or after the commit of the whole copy, by a
 //! transaction that fails if the node was written, replaced or given a child since it was read.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use client::{Client, Error, ErrorCode, Stat};
-use history::Reservation;
-use ops::subtree::sequence::counter;
 
-use super::plan::{Action, Node, Plan};
 use super::transaction::{Part, deletion_bytes, move_bytes};
-use crate::api::error;
-use crate::api::memory::request_bytes;
-use crate::api::request::Caller;
+use super::{Action, Node};
+use crate::subtree::sequence::counter;
 
 /// Larger transactions would hold up other clients.
 const BATCH_BYTES: usize = 128 << 10;
-/// A transaction is in its parts, its request, the send buffer and the request's future.
-const TRANSACTION_COPIES: usize = 4;
-const READS_IN_FLIGHT: usize = 256;
 /// A new sibling of the source also fails a transaction, and is no reason to give up.
 const ATTEMPTS_MAX: usize = 20;
 
-pub(super) struct Writer<'a> {
+pub struct Writer<'a> {
     client: &'a Client,
-    plan: &'a Plan,
-    is_atomic_move: bool,
+    /// Parents first, and never empty.
+    nodes: &'a [Node],
+    action: Action,
+    /// The size of a move that fits into one transaction.
+    atomic_bytes: Option<usize>,
     batch_bytes: usize,
-    created: usize,
-    deleted: usize,
-    _memory: Reservation,
+    reads_in_flight: usize,
+    pub created: usize,
+    pub deleted: usize,
+    /// Is told how many nodes each transaction has created or deleted.
+    pub on_commit: Box<dyn FnMut(u64) + Send + Sync>,
 }
 
 impl<'a> Writer<'a> {
-    pub fn new(caller: &'a Caller, plan: &'a Plan) -> error::Result<Self> {
-        let nodes = &plan.nodes;
-        let max = caller.access.request_max_bytes();
-        let atomic_bytes = move_bytes(nodes, max).filter(|_| plan.action == Action::Move);
-        let batch_bytes = BATCH_BYTES.min(max / 2);
-        let largest =
-            nodes.iter().map(|node| Part::Create(node).bytes()).fold(batch_bytes, usize::max);
-        let longest = nodes.iter().map(|node| node.source.len()).fold(0, usize::max);
-        let reads = READS_IN_FLIGHT.min(nodes.len()) * request_bytes(longest);
-        let bytes = TRANSACTION_COPIES * atomic_bytes.unwrap_or(largest) + reads;
-        Ok(Writer {
-            client: &caller.client,
-            plan,
-            is_atomic_move: atomic_bytes.is_some(),
-            batch_bytes,
+    /// No transaction is larger than `request_max_bytes`, unless one node is.
+    pub fn new(
+        client: &'a Client,
+        nodes: &'a [Node],
+        action: Action,
+        request_max_bytes: usize,
+        reads_in_flight: usize,
+    ) -> Self {
+        Writer {
+            client,
+            nodes,
+            action,
+            atomic_bytes: move_bytes(nodes, request_max_bytes).filter(|_| action == Action::Move),
+            batch_bytes: BATCH_BYTES.min(request_max_bytes / 2),
+            reads_in_flight,
             created: 0,
             deleted: 0,
-            _memory: caller.memory.reserve(bytes)?,
-        })
+            on_commit: Box::new(|_| ()),
+        }
+    }
+
+    /// The size of the largest transaction.
+    pub fn transaction_bytes(&self) -> usize {
+        let creations = self.nodes.iter().map(|node| Part::Create(node).bytes());
+        self.atomic_bytes.unwrap_or_else(|| creations.fold(self.batch_bytes, usize::max))
     }
 
     pub async fn write(&mut self) -> Result<(), Error> {
-        if self.is_atomic_move {
-            return self.delete(&self.plan.nodes).await;
+        if self.atomic_bytes.is_some() {
+            return self.delete(self.nodes).await;
         }
         self.create_all().await?;
-        match self.plan.action {
+        match self.action {
             Action::Copy => Ok(()),
             Action::Move => self.delete_all().await,
         }
     }
 
-    /// Adds what was done, and what is left to do.
-    pub fn failure(&self, error: Error) -> error::Error {
-        let Node { source, target, .. } = self.plan.top();
-        let total = self.plan.nodes.len();
-        let state = match (self.created, self.deleted) {
-            _ if error::is_outcome_unknown(&error) => format!(
+    /// What was done before a failure, and what is left to do. `is_unknown` says that the last
+    /// transaction may have been committed.
+    pub fn state(&self, is_unknown: bool) -> String {
+        let Node { source, target, .. } = &self.nodes[0];
+        let total = self.nodes.len();
+        match (self.created, self.deleted) {
+            _ if is_unknown => format!(
                 "Each node is at {source}, at {target} or at both; compare them before you delete either"
             ),
             (0, _) => format!("Nothing was copied, and {source} is complete"),
@@ -83,16 +88,14 @@ impl<'a> Writer<'a> {
                 "All {total} nodes were copied to {target}, and {deleted} were deleted from \
                  {source}; what is left there may be newer, so compare it before you delete it"
             ),
-        };
-        let error = error::Error::part_way(&error, &state);
-        error.with("created", self.created).with("deleted", self.deleted)
+        }
     }
 
     /// One transaction at a time, so that nothing is written into a target that another client has created.
     async fn create_all(&mut self) -> Result<(), Error> {
         let mut batch = Vec::new();
         let mut bytes = 0;
-        for node in &self.plan.nodes {
+        for node in self.nodes {
             for part in Part::creating(node) {
                 if bytes + part.bytes() > self.batch_bytes && !batch.is_empty() {
                     self.commit(&std::mem::take(&mut batch)).await?;
@@ -106,9 +109,9 @@ impl<'a> Writer<'a> {
     }
 
     async fn delete_all(&mut self) -> Result<(), Error> {
-        let mut left = &self.plan.nodes[..];
+        let mut left = self.nodes;
         // A change during the copy should leave the source complete.
-        for some in left.chunks(READS_IN_FLIGHT) {
+        for some in left.chunks(self.reads_in_flight) {
             self.unchanged(&Vec::from_iter(some)).await?;
         }
         while !left.is_empty() {
@@ -128,13 +131,13 @@ impl<'a> Writer<'a> {
     async fn delete(&mut self, nodes: &'a [Node]) -> Result<(), Error> {
         for _ in 0..ATTEMPTS_MAX {
             let (mut parts, deletes) = self.checks_and_deletes(nodes).await?;
-            if self.is_atomic_move {
+            if self.atomic_bytes.is_some() {
                 parts.extend(nodes.iter().flat_map(Part::creating));
             }
             parts.extend(deletes);
             let Err(error) = self.commit(&parts).await else { return Ok(()) };
             match (error.code(), error.path()) {
-                (ErrorCode::NoNode, path) if path != Some(&self.plan.top().target) => {}
+                (ErrorCode::NoNode, path) if path != Some(&self.nodes[0].target) => {}
                 (ErrorCode::NotEmpty, Some(path)) => return Err(changed(path)),
                 _ => return Err(error),
             }
@@ -147,19 +150,18 @@ impl<'a> Writer<'a> {
         &self,
         nodes: &'a [Node],
     ) -> Result<(Vec<Part<'a>>, Vec<Part<'a>>), Error> {
-        let mut by_parent = BTreeMap::<_, Vec<_>>::new();
-        for node in nodes {
-            by_parent.entry(node.source_parent()).or_default().push(node);
-        }
+        let parents = Vec::from_iter(BTreeSet::from_iter(nodes.iter().map(Node::source_parent)));
         let mut checks = Vec::new();
-        let mut deletes = Vec::new();
-        while let Some((parent, children)) = by_parent.pop_last() {
-            let stat = self.client.exists(parent).await?;
-            checks.extend(stat.map(|stat| Part::check_counter(parent, counter(&stat))));
-            for some in children.chunks(READS_IN_FLIGHT) {
-                let existing = self.unchanged(some).await?;
-                deletes.extend(existing.into_iter().map(Part::Delete));
+        for some in parents.chunks(self.reads_in_flight) {
+            let stats = Vec::from_iter(some.iter().map(|parent| self.client.exists(parent)));
+            for (parent, stat) in some.iter().zip(stats) {
+                checks.extend(stat.await?.map(|stat| Part::check_counter(parent, counter(&stat))));
             }
+        }
+        let mut deletes = Vec::new();
+        for some in nodes.rchunks(self.reads_in_flight) {
+            let existing = self.unchanged(&Vec::from_iter(some)).await?;
+            deletes.extend(existing.into_iter().rev().map(Part::Delete));
         }
         Ok((checks, deletes))
     }
@@ -185,8 +187,10 @@ impl<'a> Writer<'a> {
     async fn commit(&mut self, parts: &[Part<'_>]) -> Result<(), Error> {
         let reply = self.client.multi(&Vec::from_iter(parts.iter().flat_map(Part::ops)));
         reply.await?;
+        let before = self.created + self.deleted;
         self.created += parts.iter().filter(|part| matches!(part, Part::Create(_))).count();
         self.deleted += parts.iter().filter(|part| matches!(part, Part::Delete(_))).count();
+        (self.on_commit)((self.created + self.deleted - before) as u64);
         Ok(())
     }
 }

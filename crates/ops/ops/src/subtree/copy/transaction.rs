@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use client::{Acl, CreateMode, NewNode, Op};
-use ops::subtree::path::join;
-use ops::subtree::sequence;
 use proto::EphemeralType;
 
-use super::plan::Node;
+use super::node::Node;
+use crate::subtree::path::join;
+use crate::subtree::sequence;
 
 /// What an operation has besides its path, data and ACL, in a request and in the log.
 const OP_BYTES: usize = 48;

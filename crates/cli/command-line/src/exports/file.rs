@@ -4,13 +4,14 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use command_line::private_file;
 use tempfile::TempPath;
+
+use crate::private_file;
 
 /// A regular file is written under a temporary name and renamed when it is complete, so a failed
 /// export leaves neither a part that looks whole nor a ruined earlier export. Until
 /// then only its owner can read it.
-pub(crate) struct ExportFile {
+pub(super) struct ExportFile {
     file: BufWriter<File>,
     rename: Option<(TempPath, PathBuf)>,
 }
