@@ -1,18 +1,19 @@
 //! What the names and contents of a server's files say about its history.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::{Arc, Mutex};
 
 use peer::changes::{Restriction, is_public};
 use proto::jute::Reader;
 use proto::{AclList, Data, StatPersisted, TxnDigest, TxnHeader, Zxid, path};
 use storage::log::LogReader;
-use storage::snapshot::{SnapshotNode, SnapshotReader, valid_snapshots};
+use storage::snapshot::{SnapshotNode, SnapshotReader};
 use storage::vfs::Vfs;
 use storage::{DataDirs, NamedFile, StateFile};
 
 use crate::history::lock;
+use crate::listing::named_in;
 use crate::{Account, Error, OutOfMemory, Reservation, Stamp, acl_bytes};
 
 /// `restore --data-dir` skips at least so many epochs, unless it is given one.
@@ -37,8 +38,21 @@ pub struct LogFiles {
     pub dirs: DataDirs,
     /// See [`Zxid::follows`].
     pub initial_counter: u32,
-    /// By path and time of modification.
-    summaries: Arc<Mutex<BTreeMap<(PathBuf, i64), Summary>>>,
+    summaries: Arc<Mutex<BTreeMap<SnapshotId, Summary>>>,
+}
+
+/// Tells a snapshot from one that has replaced it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct SnapshotId {
+    zxid: Zxid,
+    len: u64,
+    modified_ms: i64,
+}
+
+impl SnapshotId {
+    pub(crate) fn of(file: &NamedFile) -> Self {
+        SnapshotId { zxid: file.zxid, len: file.len, modified_ms: file.modified_ms }
+    }
 }
 
 /// What is known of a snapshot only after reading all of it.
@@ -47,7 +61,7 @@ pub(crate) struct Summary {
     /// Java's snapshots are fuzzy: they are a state of the tree only with the logs up to here.
     pub(crate) exact_from: Zxid,
     /// The latest transaction up to the snapshot's name that has left a trace in it.
-    last_txn: Zxid,
+    pub(crate) last_txn: Zxid,
     /// Of the latest data up to the snapshot's name.
     pub(crate) last_write: Option<Stamp>,
     /// The digest at the snapshot's name.
@@ -83,11 +97,10 @@ impl LogFiles {
         position: Zxid,
         account: &Account,
     ) -> Result<Option<InitialVersion>, Error> {
-        let Some(file) = self.snapshots()?.into_iter().rfind(|file| file.zxid <= position) else {
-            return Ok(None);
-        };
+        let listing = self.list()?;
+        let Some(file) = listing.snapshot_upto(position) else { return Ok(None) };
         let mut found = None;
-        self.read_snapshot(&file, Some(account), &mut |node, acl| {
+        self.read_snapshot(file, Some(account), &mut |node, acl| {
             if node.path == path && node.stat.mzxid <= position {
                 let restricted = Some(acl).filter(|acl| !is_public(acl));
                 let restriction =
@@ -103,12 +116,6 @@ impl LogFiles {
 
     pub(crate) fn logs(&self) -> Result<Vec<NamedFile>, Error> {
         Ok(storage::logs(&*self.vfs, &self.dirs.log_dir())?)
-    }
-
-    pub(crate) fn snapshots(&self) -> Result<Vec<NamedFile>, Error> {
-        let list = || valid_snapshots(&*self.vfs, &self.dirs.snap_dir());
-        // A purge may remove a file between the listing and its check.
-        Ok(list().or_else(|_| list())?)
     }
 
     /// Opens a snapshot, whose table of ACLs stays within `memory`.
@@ -174,15 +181,17 @@ impl LogFiles {
         let digest = tail.digest.filter(|it| is_comparable && it.version == TxnDigest::VERSION);
         let digest = digest.map(|it| it.digest);
         let summary = Summary { exact_from, last_txn, last_write, digest, is_ascii };
-        let mut summaries = lock(&self.summaries);
-        summaries.retain(|(path, _), _| self.vfs.metadata(path).is_ok());
-        summaries.insert((file.path.clone(), file.modified_ms), summary);
+        lock(&self.summaries).insert(SnapshotId::of(file), summary);
         Ok(summary)
     }
 
     pub(crate) fn summary(&self, file: &NamedFile) -> Result<Summary, Error> {
-        let known = lock(&self.summaries).get(&(file.path.clone(), file.modified_ms)).copied();
+        let known = lock(&self.summaries).get(&SnapshotId::of(file)).copied();
         known.map_or_else(|| self.read_snapshot(file, None, &mut |_, _| Ok(())), Ok)
+    }
+
+    pub(crate) fn forget_summaries_except(&self, snapshots: &[NamedFile]) {
+        lock(&self.summaries).retain(|id, _| !named_in(snapshots, id.zxid..=id.zxid).is_empty());
     }
 
     /// Whether a snapshot holds the state at `position`. One that is named after the start of an
@@ -194,33 +203,14 @@ impl LogFiles {
             || (starts_later_epoch && self.summary(file).is_ok_and(|it| it.last_txn == position))
     }
 
-    pub(crate) fn has_snapshot_at(&self, position: Zxid, limit: Zxid) -> Result<bool, Error> {
-        Ok(self.snapshots()?.iter().any(|file| self.is_snapshot_at(file, position, limit)))
-    }
-
     /// Whether no transaction precedes `position`.
     pub(crate) fn is_origin(&self, position: Zxid) -> Result<bool, Error> {
-        Ok(position.counter() == 0 && self.has_snapshot_at(Zxid::ZERO, position)?)
+        Ok(position.counter() == 0 && self.list()?.has_snapshot_at(Zxid::ZERO, position))
     }
 
     /// Whether the snapshot at `zxid`, and so all that it holds, is older than a time.
     pub(crate) fn was_written_before(&self, zxid: Zxid, time_ms: i64) -> Result<bool, Error> {
-        Ok(self.snapshots()?.iter().any(|file| file.zxid == zxid && file.modified_ms < time_ms))
-    }
-
-    /// Whether a snapshot or the state file tells of a transaction between these two.
-    pub(crate) fn knows_txn_between(&self, before: Zxid, after: Zxid) -> Result<bool, Error> {
-        for file in self.snapshots()?.iter().filter(|it| before < it.zxid && it.zxid <= after) {
-            let holds_one = match file.zxid.counter() {
-                0 => self.summary(file)?.last_txn > before,
-                _ => file.zxid < after,
-            };
-            if holds_one {
-                return Ok(true);
-            }
-        }
-        let (_, state) = StateFile::open(self.vfs.clone(), &self.dirs.snap_dir())?;
-        Ok(state.is_some_and(|state| state.has_txn_between(before, after)))
+        Ok(self.list()?.snapshots_in(zxid..=zxid).any(|file| file.modified_ms < time_ms))
     }
 
     /// Whether a restore has begun a new history between these two. Files of the old one may have
@@ -235,28 +225,16 @@ impl LogFiles {
             || first_epoch.is_some_and(|epoch| before.epoch() < epoch && epoch <= after.epoch()))
     }
 
-    /// Whether `position` lies between restored data and `next`, the first zxid that continues it. An
-    /// earlier restore of the same backup has used such zxids.
-    pub(crate) fn is_skipped_after_restore(
-        &self,
-        position: Zxid,
-        next: Zxid,
-    ) -> Result<bool, Error> {
-        let Some(start) = self.restored_epoch()?.map(|epoch| Zxid::new(epoch, 0)) else {
-            return Ok(false);
-        };
-        Ok(start.epoch() < position.epoch() && !self.knows_txn_between(start, next)?)
-    }
-
     /// The id of a restored ensemble is a checksum, followed by its first epoch.
-    fn restored_epoch(&self) -> Result<Option<u32>, Error> {
+    pub(crate) fn restored_epoch(&self) -> Result<Option<u32>, Error> {
         let (_, state) = StateFile::open(self.vfs.clone(), &self.dirs.snap_dir())?;
         Ok(state.map(|it| it.ensemble).filter(|id| id >> 32 != 0).map(|id| id as u32))
     }
 
     /// The error for a gap after `position`. The history goes on at the next snapshot.
     pub(crate) fn purged(&self, position: Zxid) -> Error {
-        let next = self.snapshots().map(|all| all.into_iter().find(|file| file.zxid > position));
+        let later = (Excluded(position), Unbounded);
+        let next = self.list().map(|listing| listing.snapshots_in(later).next().cloned());
         match next {
             Ok(Some(file)) => Error::Purged { position, oldest: file.zxid },
             Ok(None) => Error::Unreadable(format!(

@@ -282,15 +282,16 @@ impl History {
     pub fn oldest(&self) -> Result<Zxid, Error> {
         let applied = self.applied()?;
         let _alone = self.lock_loading();
-        let logs = self.files.logs()?;
+        let listing = Arc::new(self.files.list()?);
         let mut connected = lock(&self.connected);
-        let mut snapshots = self.files.snapshots()?;
-        snapshots.retain(|file| file.zxid <= applied);
+        let snapshots = Vec::from_iter(listing.snapshots_in(..=applied));
         let mut first = snapshots.len().saturating_sub(1);
         while first > 0 {
             let (older, newer) = (snapshots[first - 1].zxid, snapshots[first].zxid);
-            let count = logs.iter().filter(|log| older < log.zxid && log.zxid <= newer).count();
-            if !connected.contains(&(older, newer, count)) && !self.has_all_between(older, newer) {
+            let count = listing.logs_in(older.next()..=newer)?.len();
+            if !connected.contains(&(older, newer, count))
+                && !LogCursor::connects(&listing, older, newer)
+            {
                 break;
             }
             connected.insert((older, newer, count));
@@ -326,16 +327,6 @@ impl History {
     ) -> Result<Option<InitialVersion>, Error> {
         let _alone = self.lock_loading();
         self.files.initial_version(path, position, account)
-    }
-
-    fn has_all_between(&self, older: Zxid, newer: Zxid) -> bool {
-        let mut cursor = LogCursor::new(self.files.clone(), older);
-        loop {
-            match cursor.next(newer) {
-                Ok(Some(_)) => {}
-                end => return end.is_ok(),
-            }
-        }
     }
 
     /// Returns the period in which a reader begins.

@@ -16,6 +16,7 @@ mod files;
 mod history;
 mod identity;
 pub mod json;
+mod listing;
 mod log_cursor;
 mod log_tail;
 mod logged_changes;

@@ -48,7 +48,7 @@ impl LoggedChanges {
         let mut loaded = history.lock_loading();
         loaded.retain(|_, snapshot| snapshot.strong_count() > 0);
         let (files, mut failure) = (history.files(), None);
-        for file in files.snapshots()?.iter().rev() {
+        for file in files.list()?.snapshots_in(..).rev() {
             if file.zxid > position && !files.is_snapshot_at(file, position, file.zxid) {
                 continue;
             }
@@ -92,8 +92,9 @@ impl LoggedChanges {
 
     /// Adds the changes of the next transaction. Returns false if there is none up to `upto`.
     pub(crate) fn next(&mut self, upto: Zxid, batch: &mut Batch) -> Result<bool, Error> {
+        let listing_bytes = self.cursor.listing_bytes();
         let Some((zxid, bytes)) = self.cursor.next(upto)? else { return Ok(false) };
-        self.cursor_memory.cover(buffer_bytes(bytes.len()))?;
+        self.cursor_memory.cover(listing_bytes + buffer_bytes(bytes.len()))?;
         batch.memory.cover(batch.bytes + bytes.len())?;
         let _alone = (bytes.len() > LARGE_TXN_BYTES).then(|| self.history.lock_resolving());
         let record = TxnRecord::decode(&mut Reader::new(bytes)).map_err(Error::in_txn(zxid))?;

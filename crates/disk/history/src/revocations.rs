@@ -184,6 +184,7 @@ impl Transactions {
             each(zxid, &TxnRecord::decode(&mut input()).map_err(Error::in_txn(zxid))?.txn)
         };
         let mut reader = TxnReader::new(self.history.clone(), self.period, after);
+        let mut listing = self.account.empty();
         let (mut result, mut advanced) = (Ok(()), Instant::now());
         while result.is_ok() && reader.position() < upto {
             let count = reader.read(&mut |zxid, bytes| {
@@ -191,6 +192,7 @@ impl Transactions {
                     result = visit(zxid, bytes);
                 }
             })?;
+            listing.resize(reader.listing_bytes())?;
             if count > 0 {
                 advanced = Instant::now();
             } else if advanced.elapsed() > LOG_TIMEOUT {

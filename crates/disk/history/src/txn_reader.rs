@@ -69,6 +69,11 @@ impl TxnReader {
         self.position
     }
 
+    /// What it holds for the names of the files.
+    pub(crate) fn listing_bytes(&self) -> usize {
+        self.cursor.as_ref().map_or(0, LogCursor::listing_bytes)
+    }
+
     fn read_logs(&mut self, upto: Zxid, each: &mut dyn FnMut(Zxid, &[u8])) -> Result<usize, Error> {
         let open = || LogCursor::new(self.history.files().clone(), self.position);
         let cursor = self.cursor.get_or_insert_with(open);

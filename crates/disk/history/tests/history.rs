@@ -1,5 +1,7 @@
 //! Readers over files that are written, rolled and purged, and over Java's files.
 
+mod cost;
+
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
