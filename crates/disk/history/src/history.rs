@@ -1,14 +1,14 @@
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicUsize, Ordering::Relaxed};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use peer::changes::{AppliedTxns, CommitState};
 use proto::{TxnHeader, Zxid};
 
+use crate::kept_snapshots::KeptSnapshots;
 use crate::log_tail::{LogTail, Run};
-use crate::node_access::SnapshotAccess;
+use crate::logged_changes::LoadedSnapshots;
 use crate::recent::Recent;
 use crate::{
     Account, ChangeReader, Error, InitialVersion, LogCursor, LogFiles, Record, Stamp, TxnReader,
@@ -24,6 +24,8 @@ const RECORD_AFTER_DROP_TXNS: i64 = 1000;
 const WAKE_INTERVAL: Duration = Duration::from_millis(10);
 /// How long a new reader waits for a server that lags behind its position.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
+/// The kept snapshots may take this fraction of the memory from the recent transactions.
+const KEPT_MAX_DIVISOR: usize = 4;
 
 /// The committed transactions of one server.
 #[derive(Debug)]
@@ -43,14 +45,12 @@ pub struct History {
     connected: Mutex<BTreeSet<(Zxid, Zxid, usize)>>,
     /// Held while a reader loads a snapshot, so that all of them together use one processor.
     loading: Mutex<LoadedSnapshots>,
+    pub(crate) kept: KeptSnapshots,
     /// Held while a reader resolves a large transaction.
     resolving: Mutex<()>,
     /// Held while a log is searched for a header, which no account pays for.
     searching: Mutex<()>,
 }
-
-/// What readers have loaded and still use: by file, time of modification and subtree.
-type LoadedSnapshots = BTreeMap<(PathBuf, i64, Arc<str>), Weak<SnapshotAccess>>;
 
 #[derive(Debug)]
 struct State {
@@ -89,6 +89,8 @@ impl History {
             record_until: Zxid::ZERO,
             has_waiters: false,
         };
+        let kept = KeptSnapshots::default();
+        kept.set_max(memory_max_bytes / KEPT_MAX_DIVISOR);
         History {
             files,
             memory_max_bytes: AtomicUsize::new(memory_max_bytes),
@@ -101,6 +103,7 @@ impl History {
             advanced: Condvar::new(),
             connected: Mutex::default(),
             loading: Mutex::default(),
+            kept,
             resolving: Mutex::default(),
             searching: Mutex::default(),
         }
@@ -114,6 +117,7 @@ impl History {
     /// Keeps no more than this from the next transaction on, because the server has no more room.
     pub fn set_room(&self, bytes: usize) {
         self.room_bytes.store(bytes, Relaxed);
+        self.kept.set_max(self.max_bytes() / KEPT_MAX_DIVISOR);
     }
 
     /// Reports the next records of the log, committed or not.
@@ -121,7 +125,7 @@ impl History {
         if self.tail_readers.load(Relaxed) == 0 || self.is_recording() {
             self.forget_logged();
         } else if let Some(run) = Run::new(records) {
-            lock(&self.state).tail.push(run, self.max_bytes());
+            lock(&self.state).tail.push(run, self.txns_max_bytes());
         }
     }
 
@@ -135,10 +139,15 @@ impl History {
     /// Changes the limit that [`History::new`] was given.
     pub fn set_memory_max(&self, bytes: usize) {
         self.memory_max_bytes.store(bytes, Relaxed);
+        self.kept.set_max(self.max_bytes() / KEPT_MAX_DIVISOR);
     }
 
     fn max_bytes(&self) -> usize {
         self.memory_max_bytes.load(Relaxed).min(self.room_bytes.load(Relaxed))
+    }
+
+    fn txns_max_bytes(&self) -> usize {
+        self.max_bytes().saturating_sub(self.kept.used_bytes())
     }
 
     /// Reports the state of the peer, and all or none of what it has applied since the last call.
@@ -155,7 +164,7 @@ impl History {
         }
         applied.for_each(|batch| state.recent.push(batch));
         state.recent.align(commit.applied, &mut evicted);
-        state.recent.shrink(self.max_bytes(), &mut evicted);
+        state.recent.shrink(self.txns_max_bytes(), &mut evicted);
         self.acls_stable_after.store(state.recent.acls_stable_after.0, Relaxed);
         state.period += u64::from(state.commit.is_serving && !commit.is_serving);
         state.commit = commit;

@@ -16,6 +16,7 @@ mod files;
 mod history;
 mod identity;
 pub mod json;
+mod kept_snapshots;
 mod listing;
 mod log_cursor;
 mod log_tail;

@@ -1,11 +1,14 @@
 //! Resolves logged transactions against the state that a snapshot and the logs after it give.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
 
 use peer::changes::{Change, ChangeKind, Restriction, resolve};
 use proto::jute::Reader;
 use proto::{Data, TxnRecord, Zxid};
+use storage::NamedFile;
 
+use crate::files::SnapshotId;
 use crate::log_cursor::buffer_bytes;
 use crate::memory::acl_bytes;
 use crate::node_access::{NodeAccess, SnapshotAccess};
@@ -37,6 +40,36 @@ impl Batch {
     }
 }
 
+/// The snapshots that are kept or that a reader still uses, by their subtree.
+#[derive(Debug, Default)]
+pub(crate) struct LoadedSnapshots(BTreeMap<(SnapshotId, Arc<str>), Weak<SnapshotAccess>>);
+
+impl LoadedSnapshots {
+    fn get_or_load(
+        &mut self,
+        history: &History,
+        file: &NamedFile,
+        top: &Arc<str>,
+        account: &Account,
+    ) -> Result<Arc<SnapshotAccess>, Error> {
+        self.0.retain(|_, snapshot| snapshot.strong_count() > 0);
+        let id = SnapshotId::of(file);
+        let find = |top: Arc<str>| self.0.get(&(id, top))?.upgrade();
+        // A reader of a subtree must not prolong what a reader of the whole tree pays for.
+        let find_whole = || find("/".into()).filter(|snapshot| snapshot.may_be_kept);
+        let snapshot = match find(top.clone()).or_else(find_whole) {
+            Some(snapshot) => snapshot,
+            None => {
+                let kept = history.kept.make_room();
+                Arc::new(SnapshotAccess::load(history.files(), file, top.clone(), account, &kept)?)
+            }
+        };
+        self.0.insert((id, snapshot.top.clone()), Arc::downgrade(&snapshot));
+        history.kept.keep(&snapshot);
+        Ok(snapshot)
+    }
+}
+
 impl LoggedChanges {
     /// Uses the newest snapshot that is readable and not later than `position`.
     pub(crate) fn load(
@@ -46,26 +79,21 @@ impl LoggedChanges {
         account: &Account,
     ) -> Result<Self, Error> {
         let mut loaded = history.lock_loading();
-        loaded.retain(|_, snapshot| snapshot.strong_count() > 0);
         let (files, mut failure) = (history.files(), None);
         for file in files.list()?.snapshots_in(..).rev() {
             if file.zxid > position && !files.is_snapshot_at(file, position, file.zxid) {
                 continue;
             }
-            let shared = loaded.entry((file.path.clone(), file.modified_ms, top.clone()));
-            let shared = shared.or_default();
-            let load = || SnapshotAccess::load(files, file, top.clone(), account).map(Arc::new);
-            match shared.upgrade().map_or_else(load, Ok) {
+            match loaded.get_or_load(history, file, top, account) {
                 Ok(snapshot) if snapshot.exact_from > position.max(file.zxid) => {
                     failure = Some(Error::Purged { position, oldest: snapshot.exact_from });
                 }
                 Ok(snapshot) => {
-                    *shared = Arc::downgrade(&snapshot);
                     let logs = LoggedChanges {
                         history: history.clone(),
                         cursor: LogCursor::new(files.clone(), file.zxid.min(position)),
                         cursor_memory: account.reserve(buffer_bytes(0))?,
-                        nodes: NodeAccess::new(snapshot, account)?,
+                        nodes: NodeAccess::new(snapshot, top.clone(), account)?,
                     };
                     return logs.skip_to(position, account).map_err(|error| match error {
                         Error::Purged { oldest, .. } => Error::Purged { position, oldest },

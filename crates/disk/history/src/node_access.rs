@@ -15,14 +15,19 @@ use crate::{Account, Error, LogFiles, OutOfMemory, Reservation};
 /// What an ephemeral takes besides its path: in the snapshot's lists, and in a reader's tables.
 const LISTED_BYTES: usize = 80;
 const OWNED_BYTES: usize = 128;
+/// Up to this size, a table has the ACLs of the whole tree, and so serves the readers of any path.
+/// That is about 100,000 protected nodes.
+const ALL_ACLS_MAX_BYTES: usize = 4 << 20;
 
 /// The restrictive ACLs of a subtree in a snapshot, and the ephemerals of the whole tree, whose
-/// order within a session is part of a position. The readers of that subtree share it.
+/// order within a session is part of a position. The readers within that subtree share it.
 #[derive(Debug)]
 pub(crate) struct SnapshotAccess {
     /// See [`crate::files::Summary`].
     pub(crate) exact_from: Zxid,
-    top: Arc<str>,
+    pub(crate) top: Arc<str>,
+    /// Whether its memory counts in the account of the kept snapshots, and not in a reader's.
+    pub(crate) may_be_kept: bool,
     hasher: RandomState,
     acls: AclTable,
     /// Sorted by path. The owner of a TTL node is kept too; no session has that id.
@@ -36,6 +41,8 @@ pub(crate) struct SnapshotAccess {
 #[derive(Debug)]
 pub(crate) struct NodeAccess {
     snapshot: Arc<SnapshotAccess>,
+    /// The reader's subtree. The snapshot may have other ACLs too, whose changes are not followed.
+    top: Arc<str>,
     /// A public ACL here overrides one of the snapshot.
     changed_acls: AclTable,
     /// For each ephemeral of the snapshot, whether it has been deleted since.
@@ -48,17 +55,29 @@ pub(crate) struct NodeAccess {
 }
 
 impl SnapshotAccess {
+    /// Loads the tables of the whole tree if they fit into `kept`, and otherwise those of `top`.
+    /// The reader's `account` pays for the latter, unless and until they fit into `kept`.
     pub(crate) fn load(
         files: &LogFiles,
         file: &NamedFile,
-        top: Arc<str>,
+        mut top: Arc<str>,
         account: &Account,
+        kept: &Account,
     ) -> Result<Self, Error> {
         let (hasher, mut acls) = (RandomState::new(), AclTable::default());
         let (mut ephemerals, mut listed_bytes, mut memory) = (Vec::new(), 0, account.empty());
+        let (mut all_acls, mut kept_memory) = (Some(AclTable::default()), kept.empty());
         let summary = files.read_snapshot(file, Some(account), &mut |node, acl| {
             if !is_public(acl) && is_within(&node.path, &top) {
                 acls.insert(hasher.hash_one(&*node.path), acl);
+            }
+            if let Some(table) = all_acls.as_mut().filter(|_| !is_public(acl)) {
+                table.insert(hasher.hash_one(&*node.path), acl);
+                let bytes = table.memory_bytes();
+                if bytes > ALL_ACLS_MAX_BYTES || kept_memory.resize(bytes).is_err() {
+                    all_acls = None;
+                    kept_memory.shrink_to(0);
+                }
             }
             let owner = node.stat.ephemeral_owner;
             if owner != 0 && owner != EphemeralType::CONTAINER_OWNER {
@@ -67,20 +86,49 @@ impl SnapshotAccess {
             }
             memory.resize(acls.memory_bytes() + listed_bytes)
         })?;
-        let exact_from = summary.exact_from;
+        // Empty tables count too, which limits their number.
+        let mut fits = |acls: &AclTable| {
+            kept_memory.resize(size_of::<Self>() + acls.memory_bytes() + listed_bytes).is_ok()
+        };
+        let may_be_kept = match all_acls.filter(&mut fits) {
+            Some(all_acls) => {
+                (top, acls) = ("/".into(), all_acls);
+                true
+            }
+            None => fits(&acls),
+        };
         ephemerals.sort_unstable();
         let mut by_owner = Vec::from_iter(0..ephemerals.len());
         by_owner.sort_unstable_by_key(|at| ephemerals[*at].1);
-        Ok(SnapshotAccess { exact_from, top, hasher, acls, ephemerals, by_owner, _memory: memory })
+        Ok(SnapshotAccess {
+            exact_from: summary.exact_from,
+            top,
+            may_be_kept,
+            hasher,
+            acls,
+            ephemerals,
+            by_owner,
+            _memory: if may_be_kept { kept_memory } else { memory },
+        })
     }
 }
 
 impl NodeAccess {
-    pub(crate) fn new(snapshot: Arc<SnapshotAccess>, account: &Account) -> Result<Self, Error> {
-        let (changed_acls, owners, owned, owned_bytes) = Default::default();
-        let memory = account.reserve(snapshot.ephemerals.len())?;
-        let is_deleted = vec![false; snapshot.ephemerals.len()];
-        Ok(NodeAccess { snapshot, changed_acls, is_deleted, owners, owned, owned_bytes, memory })
+    pub(crate) fn new(
+        snapshot: Arc<SnapshotAccess>,
+        top: Arc<str>,
+        account: &Account,
+    ) -> Result<Self, Error> {
+        Ok(NodeAccess {
+            memory: account.reserve(snapshot.ephemerals.len())?,
+            is_deleted: vec![false; snapshot.ephemerals.len()],
+            snapshot,
+            top,
+            changed_acls: AclTable::default(),
+            owners: BTreeMap::new(),
+            owned: BTreeSet::new(),
+            owned_bytes: 0,
+        })
     }
 
     pub(crate) fn apply(&mut self, change: &Change) -> Result<(), OutOfMemory> {
@@ -111,7 +159,7 @@ impl NodeAccess {
     }
 
     fn set_acl(&mut self, path: &str, acl: Option<&AclList>) {
-        if !is_within(path, &self.snapshot.top) {
+        if !is_within(path, &self.top) {
             return;
         }
         let hash = self.snapshot.hasher.hash_one(path);
@@ -146,7 +194,10 @@ impl Nodes for NodeAccess {
             let acl = acl.filter(|acl| !acl.is_open())?;
             Some(Restriction { path_len: node.len(), acl: acl.clone() })
         };
-        path_prefixes(path).filter_map(restriction).collect()
+        path_prefixes(path)
+            .filter(|node| is_within(node, &self.top))
+            .filter_map(restriction)
+            .collect()
     }
 
     fn owned_by(&self, session: SessionId) -> Vec<Arc<str>> {

@@ -2,6 +2,7 @@
 
 mod counting_vfs;
 mod files;
+mod snapshots;
 
 use std::sync::Arc;
 
