@@ -82,6 +82,8 @@ test("an edit outlasts the end of the session, and is saved with a new link", as
   await page.goto(cluster.url("tree", { path: "/app" }));
   const dialog = page.getByRole("dialog");
   await button(page, "Edit").click();
+  // The editor is loaded on demand, which the restart must not interrupt.
+  await expect(dialog.locator(".cm-editor")).toBeVisible();
   await dialog.getByLabel("Value").fill("typed");
   await cluster.restart(cluster.server(1));
   const ended = page.getByText("Your session has ended. Run oxkeeper console for a new link.");

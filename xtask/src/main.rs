@@ -5,6 +5,7 @@ mod backup;
 mod bench;
 mod build_time;
 mod client_features;
+mod commands;
 mod console;
 mod differential;
 mod dist;
@@ -53,6 +54,8 @@ enum Command {
     BenchBackup(backup::BenchArgs),
     /// Measures how long `cargo build --release` takes from nothing.
     BenchBuild,
+    /// Measures each command and API route that touches many nodes, beside Java's shell.
+    BenchCommands(commands::Args),
     /// Measures ordinary and linearizable reads on a follower, beside etcd's.
     BenchLinearizable(linearizable::Args),
     /// Measures how fast the console opens a huge node, and what it costs the server.
@@ -114,6 +117,7 @@ impl Command {
             self,
             Command::Applications(_)
                 | Command::BenchBackup(_)
+                | Command::BenchCommands(_)
                 | Command::BenchConsole(_)
                 | Command::BenchLinearizable(_)
                 | Command::Differential(_)
@@ -139,6 +143,7 @@ fn main() -> Result<ExitCode> {
         Command::Applications(args) => applications::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::BenchBackup(args) => backup::bench(&args),
+        Command::BenchCommands(args) => commands::bench(&args),
         Command::BenchBuild => build_time::run(),
         Command::BenchLinearizable(args) => linearizable::run(&args),
         Command::BenchConsole(args) => console::bench(&args),

@@ -8,6 +8,7 @@ mod lock;
 mod nodes;
 mod protection;
 mod services;
+mod subtrees;
 #[cfg(target_os = "linux")]
 mod supervision;
 mod tools;

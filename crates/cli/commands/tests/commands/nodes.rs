@@ -15,7 +15,7 @@ fn values_pass_unchanged_and_errors_name_the_next_step() {
     fixture.fails("create -p /a/b w", 1, "oxkeeper set");
     fixture.fails("set /a/c v", 1, "oxkeeper create");
     fixture.fails("set /a/b", 2, "--file");
-    fixture.fails("set /a/b w --version 7", 1, "another version");
+    fixture.fails("set /a/b w --version 7", 3, "another version");
     assert_eq!(fixture.run("create -s /a/job-"), "/a/job-0000000001\n");
     assert_eq!(fixture.run("ls /a/"), "b\njob-0000000001\n");
     assert_eq!(fixture.run("create -s /a/"), "/a/0000000002\n");

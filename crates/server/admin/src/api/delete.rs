@@ -12,7 +12,6 @@ use crate::api::jobs::to_completion;
 use crate::api::memory::{names_bytes, request_bytes};
 use crate::api::node::stat;
 use crate::api::request::{Caller, NodePath};
-use crate::api::step::Step;
 use crate::json_response;
 
 /// The most nodes in one transaction.
@@ -74,7 +73,7 @@ async fn delete_in_rounds(
     let mut tops = vec![top.to_owned()];
     let mut tops_memory = caller.memory.empty();
     while let Some(parent) = tops.last() {
-        let Round { removable, last, _memory } = list_round(caller, parent).await?;
+        let Round { removable, last, _memory } = list_round(caller, parent)?;
         match last {
             None => drop(tops.pop()),
             Some(deepest) if removable.is_empty() => tops.push(deepest),
@@ -107,30 +106,18 @@ struct Round {
     _memory: Reservation,
 }
 
-async fn list_round(caller: &Caller, top: &str) -> Result<Round> {
-    let mut memory = caller.memory.empty();
-    let mut removable = Removable::default();
-    let mut last = None;
+fn list_round(caller: &Caller, top: &str) -> Result<Round> {
     let mut bytes = 0;
-    // The server removes an empty container itself.
-    if caller.client.exists(top).await?.is_some() {
-        let mut step = Step::new(caller, top, None, false)?;
-        while bytes < ROUND_BYTES
-            && let Some(node) = step.next().await?
-        {
-            if node.path == top {
-                // A step that ends here would pass for a node without children.
-                step.restart_clock();
-                continue;
-            }
-            if !node.is_readable {
-                return Err(client::Error::new(ErrorCode::NoAuth).at(&node.path).into());
-            }
-            bytes += request_bytes(node.path.len());
-            memory.cover(bytes)?;
-            let stat = Stat { num_children: node.children, ..Stat::default() };
-            removable.add(last.insert(node.path).clone(), &stat);
-        }
+    let nodes = caller.access.first_descendants(top, |path| {
+        bytes += request_bytes(path.len());
+        bytes < ROUND_BYTES
+    });
+    let nodes = nodes.map_err(|path| client::Error::new(ErrorCode::NoAuth).at(&path))?;
+    let memory = caller.memory.reserve(bytes)?;
+    let last = nodes.last().map(|(path, _)| path.clone());
+    let mut removable = Removable::default();
+    for (path, children) in nodes {
+        removable.add(path, &Stat { num_children: children as i32, ..Stat::default() });
     }
     let removable = removable.finish().0.into_iter().map(|node| node.path).collect();
     Ok(Round { removable, last, _memory: memory })

@@ -36,7 +36,6 @@ pub(crate) struct Node {
     pub path: String,
     pub children: i32,
     pub data: Option<Data>,
-    pub is_readable: bool,
 }
 
 /// Where a walk is among the children of one node.
@@ -206,7 +205,6 @@ impl Reader for Pages<'_> {
             Read::Stat(stat) => stat.await.and_then(|stat| Ok((None, stat.ok_or_else(missing)?))),
             Read::Data(node) => node.await.map(|(data, stat)| (Some(data), stat)),
         };
-        let is_readable = reply.is_ok();
         let (data, children) = match reply {
             Ok((data, stat)) => {
                 self.last_read.insert(depth, (path.to_owned(), stat.czxid));
@@ -220,7 +218,7 @@ impl Reader for Pages<'_> {
             Err(error) => return Err(error.into()),
         };
         let listing = (children > 0).then(|| self.listing(path, &Place::default())).transpose()?;
-        Ok(Some((Node { path: path.to_owned(), children, data, is_readable }, listing)))
+        Ok(Some((Node { path: path.to_owned(), children, data }, listing)))
     }
 
     /// If the last visited child is gone, those of the same transaction are visited again, so that

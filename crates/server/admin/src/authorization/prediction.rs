@@ -45,6 +45,41 @@ impl Access {
         Some(tree.node(tree.find(path)?).ephemeral_type())
     }
 
+    /// The descendants of `top` with their numbers of children, parents first, up to and with the
+    /// first for which `has_room` is false. The error is a node that the caller may not read.
+    ///
+    /// It holds up the server's writes, so `has_room` must end it after a few thousand nodes.
+    pub fn first_descendants(
+        &self,
+        top: &str,
+        mut has_room: impl FnMut(&str) -> bool,
+    ) -> Result<Vec<(String, usize)>, String> {
+        let tree = self.server().tree();
+        let mut nodes = Vec::new();
+        let Some(id) = tree.find(top) else { return Ok(nodes) };
+        let may_read = |path: &str, id| self.may_read(path, tree.node(id).acl());
+        if !may_read(top, id) {
+            return Err(top.to_owned());
+        }
+        let mut levels = vec![(top.to_owned(), tree.child_ids(id))];
+        while let Some((parent, children)) = levels.last_mut() {
+            let Some(id) = children.next() else {
+                levels.pop();
+                continue;
+            };
+            let path = proto::path::join(parent, tree.node(id).name());
+            if !may_read(&path, id) {
+                return Err(path);
+            }
+            nodes.push((path.clone(), tree.node(id).child_count()));
+            if !has_room(&path) {
+                break;
+            }
+            levels.push((path, tree.child_ids(id)));
+        }
+        Ok(nodes)
+    }
+
     /// The server's transactions and the last that it has applied, for a change to find out what it
     /// has raced with. Nothing of them may be shown to the caller.
     pub fn transactions(&self) -> (Arc<History>, Zxid) {

@@ -163,7 +163,7 @@ async fn an_export_is_the_shells_and_imports_again() {
     client.set("/to/app/a", b"newer", None).await.unwrap();
     assert_eq!(http.ok("POST /api/import?path=/to/app", &export).await["kept"], 4);
     let again = http.ok("POST /api/import?path=/to/app&overwrite=true", &export).await;
-    assert_eq!(again["overwritten"], 4);
+    assert_eq!((&again["overwritten"], &again["kept"]), (&json!(1), &json!(3)));
     let copy = lines(&http.text("GET /api/export?path=/to/app", "").await);
     assert!(column(&copy, "data") == column(&lines(&export)[..4], "data"));
 

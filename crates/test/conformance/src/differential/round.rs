@@ -192,6 +192,8 @@ impl<'a> Round<'a> {
         }
         let mut zxids = [0; 2];
         for (index, zxid) in zxids.iter_mut().enumerate() {
+            // The sync of another session does not wait for the record, but a write does.
+            self.sides[index].write_nothing().map_err(|error| self.lost(index, error))?;
             *zxid = self.sides[index].zxid().map_err(|error| self.lost(index, error))?;
         }
         if zxids[1] == zxids[0] + 1 {

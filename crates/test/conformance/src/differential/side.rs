@@ -142,6 +142,12 @@ impl Side {
             .then(|| Seen::Trouble("the server left a dropped connection open".to_owned()))
     }
 
+    /// Waits for a failed write, which is logged behind all that the leader has proposed.
+    pub fn write_nothing(&mut self) -> Result<(), Error> {
+        let write = request::set_data(Some("/no/such/node"), Some(b""), -1);
+        self.servers[0].1.ask(OpCode::SetData, &write).map(drop)
+    }
+
     /// The server's count of transactions now.
     pub fn zxid(&mut self) -> Result<i64, Error> {
         // A learner may answer for a committed transaction before it has applied it.
