@@ -31,6 +31,10 @@ enum Verb {
 }
 
 #[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Examples:
+  oxkeeper acl get /app
+  oxkeeper acl get -R /app")]
 struct Get {
     /// The node
     #[arg(value_parser = znode_path)]
@@ -41,6 +45,10 @@ struct Get {
 }
 
 #[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Examples:
+  oxkeeper acl set /app/config world:anyone:r
+  oxkeeper acl set -R /app world:anyone:cdrwa")]
 struct Set {
     /// The node
     #[arg(value_parser = znode_path)]

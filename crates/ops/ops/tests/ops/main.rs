@@ -1,0 +1,4 @@
+//! The operations against real servers.
+
+mod renewal;
+mod walk;
