@@ -2,6 +2,8 @@
 //!
 //! Commands read it from servers of every release, so a new field needs a default.
 
+use std::collections::BTreeMap;
+
 use net::Srvr;
 use proto::Zxid;
 use serde::{Deserialize, Serialize};
@@ -28,12 +30,15 @@ pub struct List {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
     pub members: Vec<Member>,
-    /// What those members say whose server lists differ from this one, as during a rolling change.
+    /// The lists of those members that run with another one, as during a rolling change, by member.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub other_lists: BTreeMap<i64, Roster>,
+    /// The voters that serve, but do not tell their lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub with_other_lists: Vec<Standing>,
-    /// The servers that this list lacks, and whose recent acknowledgements the leader has.
+    pub untold_lists: Vec<i64>,
+    /// The servers that this list lacks, and that are the leader's synchronized followers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub unlisted_learners: Vec<i64>,
+    pub unlisted_followers: Vec<i64>,
     /// Only another member is told this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standing: Option<Standing>,
@@ -81,6 +86,40 @@ pub enum Health {
     Unknown,
 }
 
+/// A server list without its addresses.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Roster {
+    pub voters: Vec<i64>,
+    pub observers: Vec<i64>,
+    /// The lines `group.N` and `weight.N`.
+    pub groups: Vec<String>,
+}
+
+impl Roster {
+    /// Picks the lines of a server list from `lines`, such as the answer to `conf`.
+    pub fn parse<'a>(lines: impl IntoIterator<Item = &'a str>) -> Self {
+        let mut roster = Roster::default();
+        for line in lines {
+            let server = line.strip_prefix("server.").and_then(|rest| rest.split_once('='));
+            if let Some((Ok(id), address)) = server.map(|(id, address)| (id.parse(), address)) {
+                let is_observer = address.split([':', ';']).skip(3).any(|part| part == "observer");
+                if is_observer { &mut roster.observers } else { &mut roster.voters }.push(id);
+            } else if line.starts_with("group.") || line.starts_with("weight.") {
+                roster.groups.push(line.to_owned());
+            }
+        }
+        roster.voters.sort_unstable();
+        roster.observers.sort_unstable();
+        roster.groups.sort_unstable();
+        roster
+    }
+
+    pub fn has(&self, id: i64) -> bool {
+        self.voters.contains(&id) || self.observers.contains(&id)
+    }
+}
+
 /// What an Oxkeeper server says about itself, and about the members that it hears.
 ///
 /// It is a line of the answer to `srvr` if [`Standing::ARGUMENT`] follows that word. So it needs no
@@ -101,12 +140,11 @@ pub struct Standing {
     pub epoch: u32,
     /// Why it is not ready.
     pub fault: Option<String>,
-    /// The voters of its server list.
-    pub voters: Vec<i64>,
-    /// The voters and the observers of its server list.
-    pub members: Vec<i64>,
+    pub roster: Roster,
     /// Its learners that are synchronized and alive, and owe no acknowledgement.
     pub acknowledging: Vec<i64>,
+    /// Those of them that have come as followers.
+    pub followers: Vec<i64>,
     /// Whether it leads a transfer or a reconfiguration.
     pub is_changing: bool,
 }

@@ -126,7 +126,10 @@ fn the_plan_for_a_dead_server_works_word_for_word() {
     let plan = site.follow_plan("replace 3 'server.5=zk5:2888:3888;2181'");
     assert!(plan.contains("old id 3") && !plan.contains("pause"), "{plan}");
     site.shows("ox status; on 5 ls /", &["3 of 3 voters", "zk5", "kept"]);
-    site.shows("ox member replace 3 'server.5=zk5:2888:3888;2181'", &["Nothing to do"]);
+    site.shows(
+        "ox member replace 3 'server.5=zk5:2888:3888;2181' || true",
+        &["has that address already"],
+    );
 }
 
 #[test]

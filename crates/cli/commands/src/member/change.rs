@@ -40,26 +40,15 @@ impl Change {
         if let Some(new) = self.joining.as_ref().filter(|new| self.leaving != Some(new.id)) {
             new.check_role(&list)?;
         }
-        if !list.reconfig_enabled && !list.with_other_lists.is_empty() {
+        if let Some(holder) = self.holder_of_new_address(&list) {
             return Err(Failure::new(format!(
-                "nothing was changed: an earlier change is not complete. The server list of server {} \
-                 differs from this one, which has the servers {}. Finish or undo that change, so \
-                 that all run with one list",
-                join(list.with_other_lists.iter().map(|it| &it.id)),
-                join(list.members.iter().map(|it| &it.id))
+                "nothing was changed: server {holder} has that address already. If it is the new \
+                 server, which has taken over that id, restart the servers that still have its old \
+                 line. Otherwise give the new server another address"
             )));
         }
-        if let Some(holder) = self.holder_of_new_address(&list) {
-            if Some(holder) != self.leaving || list.reconfig_enabled {
-                return Err(Failure::new(format!(
-                    "server {holder} has that address already; give the new server another one"
-                )));
-            }
-            output.note(&format!(
-                "server {holder} has the new address already. If a server has not been restarted \
-                 since its line changed, restart it"
-            ));
-            return print_summary(&list, false, None, output);
+        if !list.reconfig_enabled {
+            manual_plan::require_one_list(self, &list, self.next(&list, false)? == Step::Done)?;
         }
         if !list.reconfig_enabled && self.next(&list, false)? != Step::Done {
             let settings = ensemble.settings().await;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use admin_types::members::{Health, List, Member, Standing};
+use admin_types::members::{Health, List, Member, Role, Roster};
 use client::{ErrorCode, Op};
 use command_line::survey::{has_quorum, server_list_of};
 use command_line::{Failure, FailureKind, Outcome, Output, Target, duration, exit_code};
@@ -87,7 +87,16 @@ impl OkToStop {
         sleep(ACKNOWLEDGEMENT_TIME).await;
         let mut after = survey(target, output).await?;
         mark_stalled_logs(&before, &mut after);
-        healthy_others(&after, &self.ids)
+        let others = healthy_others(&after, &self.ids)?;
+        after.untold_lists.retain(|id| !self.ids.contains(id));
+        if !after.untold_lists.is_empty() {
+            output.note(&format!(
+                "not checked: whether server {} runs with the same server list; add conf to its \
+                 4lw.commands.whitelist",
+                join(after.untold_lists.iter())
+            ));
+        }
+        Ok(others)
     }
 }
 
@@ -212,21 +221,17 @@ fn healthy_others(list: &List, stopped: &[i64]) -> Result<Vec<i64>, Obstacle> {
         return Err(Obstacle::Passing(format!("the quorum would be lost. {}", reasons(others()))));
     }
     // Each voter counts by its own list when it elects and when it leads.
-    let own_voters = Vec::from_iter(list.members.iter().filter(|it| it.voter).map(|it| it.id));
-    let counts_otherwise = |it: &&Standing| {
-        it.voters != own_voters && it.voters.contains(&it.id) && !stopped.contains(&it.id)
+    let is_reliable = |id: i64| match list.member(id) {
+        _ if stopped.contains(&id) => false,
+        Some(member) => member.is_healthy() && member.role != Role::Observer,
+        None => list.unlisted_followers.contains(&id),
     };
-    for other in list.with_other_lists.iter().filter(counts_otherwise) {
-        let is_reliable = |id: &&i64| match list.member(**id) {
-            Some(member) => member.is_healthy(),
-            None => list.unlisted_learners.contains(id),
-        };
-        let reliable = other.voters.iter().filter(|id| !stopped.contains(id)).filter(is_reliable);
-        if list.has_special_quorum || 2 * reliable.count() <= other.voters.len() {
+    for (id, roster) in &list.other_lists {
+        if roster.voters.contains(id) && !stopped.contains(id) && !is_quorum_of(roster, is_reliable)
+        {
             return Err(Obstacle::Passing(format!(
-                "server {} has another server list, with the voters {}, and could lose its quorum. {}",
-                other.id,
-                join(other.voters.iter()),
+                "server {id} has another server list, with the voters {}, and could lose its quorum. {}",
+                join(roster.voters.iter()),
                 reasons(others())
             )));
         }
@@ -237,6 +242,15 @@ fn healthy_others(list: &List, stopped: &[i64]) -> Result<Vec<i64>, Obstacle> {
         ));
     }
     Ok(healthy)
+}
+
+/// Whether the voters for which `is_present` holds are a quorum of this list.
+fn is_quorum_of(roster: &Roster, is_present: impl Fn(i64) -> bool) -> bool {
+    // Addresses make no difference to a quorum.
+    let servers = roster.voters.iter().map(|id| format!("server.{id}=host{id}:2888:3888"));
+    let lines = Vec::from_iter(servers.chain(roster.groups.iter().cloned())).join("\n");
+    let rules = config::read_members(lines.as_bytes()).ok().map(Configuration::new);
+    matches!(rules, Some(Ok(rules)) if rules.verifier().is_quorum(|id| is_present(id.0)))
 }
 
 fn require_quorum(list: &List) -> Result<(), Obstacle> {
@@ -271,8 +285,6 @@ fn timed_out(state: &str) -> Failure {
 
 #[cfg(test)]
 mod tests {
-    use admin_types::members::Role;
-
     use super::*;
 
     /// Server 1 leads. Each letter is a member: healthy, unhealthy, `?` for unknown, or an observer.
@@ -349,7 +361,7 @@ mod tests {
 
     #[test]
     fn the_list_of_every_voter_that_stays_has_to_keep_its_quorum() {
-        for (members, id, unlisted_learners, is_ok) in [
+        for (members, id, unlisted_followers, is_ok) in [
             ("hhhhh", 1, vec![], true),
             ("hhuhh", 1, vec![], false),
             ("hhh", 1, vec![4], true),
@@ -357,11 +369,24 @@ mod tests {
             ("hhh", 3, vec![], false),
             ("hhh", 2, vec![], true),
         ] {
-            let other = Standing { id, voters: vec![1, 2, 3, 4], ..Standing::default() };
-            let list =
-                List { with_other_lists: vec![other], unlisted_learners, ..list(members, &[]) };
+            let other_lists =
+                [(id, Roster { voters: vec![1, 2, 3, 4], ..Roster::default() })].into();
+            let list = List { other_lists, unlisted_followers, ..list(members, &[]) };
             assert_eq!(healthy_others(&list, &[2]).is_ok(), is_ok, "{members}, {id}");
         }
+    }
+
+    #[test]
+    fn another_list_counts_by_its_own_groups_and_without_observers() {
+        let mut list = list("hhhh", &[]);
+        let servers = (1..=4).map(|id| format!("server.{id}=zk{id}:2888:3888:participant"));
+        let lines = Vec::from_iter(servers.chain(["group.1=1:2:3:4".to_owned()]));
+        list.other_lists.insert(1, Roster::parse(lines.iter().map(String::as_str)));
+        assert!(healthy_others(&list, &[2]).is_ok());
+        let last = &mut list.members[3];
+        (last.voter, last.role) = (false, Role::Observer);
+        last.address = Some("zk4:2888:3888:observer".to_owned());
+        assert!(healthy_others(&list, &[2]).is_err());
     }
 
     #[test]

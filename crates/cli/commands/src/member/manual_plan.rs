@@ -3,14 +3,51 @@
 //! A rolling restart may change the voters by one server only, so that the old and the new quorums
 //! overlap.
 
-use admin_types::members::{List, Member};
+use admin_types::members::{List, Member, Roster};
 use admin_types::settings::Report;
 use command_line::Failure;
 
-use super::change::Change;
+use super::change::{Change, join};
 use super::new_server::NewServer;
 
 const OR_DYNAMIC: &str = "(or the file of its dynamicConfigFile)";
+
+/// Fails while an earlier change is halfway. `is_done` says that `list` has the change already.
+pub(super) fn require_one_list(change: &Change, list: &List, is_done: bool) -> Result<(), Failure> {
+    let voters = Vec::from_iter(list.members.iter().filter(|it| it.voter).map(|it| it.id));
+    let leaving = change.leaving.and_then(|id| list.member(id));
+    let takes_over =
+        change.joining.as_ref().zip(leaving).is_some_and(|(new, old)| takes_id(new, old));
+    let changed = change.joining.iter().map(|new| new.id).chain(change.leaving);
+    let is_in_the_way = |id: i64, roster: &Roster| {
+        if is_done {
+            return changed.clone().any(|it| roster.has(it) != list.member(it).is_some())
+                || (voters.contains(&id) && roster.voters != voters);
+        }
+        // The successor of a dead voter changes no quorum, but every voter has to learn its address.
+        let fits = if takes_over {
+            roster.voters.iter().all(|it| list.member(*it).is_some())
+        } else {
+            roster.voters == voters
+        };
+        roster.voters.contains(&id) && !fits
+    };
+    let others = list.other_lists.iter().filter(|(id, roster)| is_in_the_way(**id, roster));
+    let others = join(others.map(|(id, _)| id));
+    if others.is_empty() {
+        return Ok(());
+    }
+    let advice = if takes_over {
+        "Name a server with the longer list in --servers"
+    } else {
+        "Finish or undo that change, so that all run with one list"
+    };
+    Err(Failure::new(format!(
+        "nothing was changed: an earlier change is not complete. The server list of server {others} \
+         differs from this one, which has the servers {}. {advice}",
+        join(list.members.iter().map(|it| &it.id))
+    )))
+}
 
 /// The steps in their order. `settings` are those of a member, if it tells them. `address` has the
 /// options that name the ensemble.
@@ -38,7 +75,14 @@ pub(super) fn steps(
     }
     match (&joining, leaving) {
         // With a further voter, the survivors could not restart without a loss of the quorum.
-        (Some(new), Some(old)) if old.id == new.id || needs_old_id(new, old) => {
+        (Some(new), Some(old)) if takes_id(new, old) => {
+            if old.role.has_leader() && old.version.is_none() {
+                return Err(Failure::new(format!(
+                    "nothing was changed: the leader hears a server {}, but none answers at its listed \
+                     address. If that is the new server already, finish the restarts of the others",
+                    old.id
+                )));
+            }
             plan.take_over(new, old, address);
         }
         (new, old)
@@ -81,8 +125,8 @@ pub(super) fn steps(
     Ok(plan.steps)
 }
 
-fn needs_old_id(new: &NewServer, old: &Member) -> bool {
-    old.voter && !old.is_up() && !new.stays_observer
+fn takes_id(new: &NewServer, old: &Member) -> bool {
+    old.id == new.id || (old.voter && !old.is_up() && !new.stays_observer)
 }
 
 /// Only the new server has the new list from the start, so only it can ask every member.
@@ -129,7 +173,9 @@ impl Plan<'_> {
         let dead = leaving.filter(|old| !old.is_up());
         let dead_voters = usize::from(dead.is_some_and(|old| old.voter));
         let is_smooth = can_spare_one(self.voters(), dead_voters);
-        self.start(new, is_smooth);
+        if !self.list.unlisted_followers.contains(&new.id) {
+            self.start(new, is_smooth);
+        }
         self.restart(is_smooth, dead.map(|old| old.id), &address_of(new));
         self.members.push(Member { id: new.id, voter: !new.stays_observer, ..Member::default() });
     }

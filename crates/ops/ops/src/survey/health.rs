@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use admin_types::members::{Health, List, Member, Role, Standing};
+use admin_types::members::{Health, List, Member, Role, Roster, Standing};
 use membership::{Membership, Quorum};
 
 use super::{AskError, ServerState};
@@ -39,27 +39,27 @@ pub fn list(servers: &Membership, answers: &Answers) -> List {
             answer.as_ref().ok(),
         )
     };
-    let voters = Vec::from_iter(servers.voters().map(|voter| voter.id.0));
-    let ids = Vec::from_iter(servers.members.keys().map(|id| id.0));
-    let has_other_list =
-        |it: &&Standing| !it.voters.is_empty() && (it.voters != voters || it.members != ids);
-    let learners = judge.leader_standing().map_or(&[][..], |leader| &leader.acknowledging);
+    let own = Roster::parse(servers.to_lines().iter().map(String::as_str));
+    let rosters = states().filter_map(|(id, state)| Some((id, state.roster.clone()?)));
+    let is_voting = |state: &ServerState| matches!(state.role, Role::Leader | Role::Follower);
+    let untold = states().filter(|(_, state)| is_voting(state) && state.roster.is_none());
     let mut list = List {
         leader: leader_id,
-        with_other_lists: judge.standings.iter().copied().filter(has_other_list).cloned().collect(),
-        unlisted_learners: learners.iter().copied().filter(|id| !ids.contains(id)).collect(),
+        other_lists: rosters.filter(|(_, roster)| *roster != own).collect(),
+        untold_lists: untold.map(|(id, _)| id).collect(),
+        unlisted_followers: judge
+            .synced_followers()
+            .into_iter()
+            .filter(|id| !own.has(*id))
+            .collect(),
         has_special_quorum: !matches!(servers.quorum, Quorum::Majority { oracle: None }),
         is_changing: judge.leader_standing().is_some_and(|it| it.is_changing),
-        groups: servers.to_lines().into_iter().filter(|line| is_group_line(line)).collect(),
+        groups: own.groups,
         members: servers.members.values().map(describe).collect(),
         ..List::default()
     };
     list.compute_lag();
     list
-}
-
-fn is_group_line(line: &str) -> bool {
-    line.starts_with("group.") || line.starts_with("weight.")
 }
 
 /// A server by its own answer alone. That makes only a standalone server or an observer healthy.
@@ -112,6 +112,18 @@ struct Judge<'a> {
 impl Judge<'_> {
     fn leader_standing(&self) -> Option<&Standing> {
         self.leader?.standing.as_ref()
+    }
+
+    /// A leader without a standing only counts them, which names them if none is missing.
+    fn synced_followers(&self) -> Vec<i64> {
+        let Some(leader) = self.leader else { return Vec::new() };
+        match (&leader.standing, &leader.roster, leader.synced_followers) {
+            (Some(standing), ..) => standing.followers.clone(),
+            (None, Some(roster), Some(count)) if count + 1 >= roster.voters.len() => {
+                roster.voters.clone()
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// Adds the word of the others to a member's own.

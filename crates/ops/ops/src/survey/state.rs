@@ -1,7 +1,8 @@
 //! Reads what one server, Oxkeeper or Java, tells about itself on its client port.
 
-use admin_types::members::{Role, Standing};
+use admin_types::members::{Role, Roster, Standing};
 use client::{Client, Zxid};
+use futures_util::future::join;
 use net::{Srvr, names_oxkeeper};
 
 use super::AskError;
@@ -20,6 +21,8 @@ pub struct ServerState {
     pub synced_followers: Option<usize>,
     /// How often a voter without a standing has synced its log, by `mntr`.
     pub log_syncs: Option<u64>,
+    /// Its own server list. A server without a standing tells it in `conf`.
+    pub roster: Option<Roster>,
     /// The whole answer to `srvr`.
     pub text: String,
 }
@@ -58,6 +61,7 @@ impl From<Standing> for ServerState {
             role: standing.role.clone(),
             zxid: standing.zxid,
             version: standing.version.as_deref().map(release),
+            roster: Some(standing.roster.clone()).filter(|it| !it.voters.is_empty()),
             standing: Some(standing),
             ..ServerState::default()
         }
@@ -81,7 +85,9 @@ pub async fn state_of<F: Future<Output = Result<String, AskError>>>(
         state = detailed.ok().filter(|it| it.role != Role::Unknown).unwrap_or(state);
     }
     if matches!(state.role, Role::Leader | Role::Follower) && state.standing.is_none() {
-        let metrics = ask("mntr".to_owned()).await.unwrap_or_default();
+        let (metrics, settings) = join(ask("mntr".to_owned()), ask("conf".to_owned())).await;
+        let (metrics, settings) = (metrics.unwrap_or_default(), settings.unwrap_or_default());
+        state.roster = Some(Roster::parse(settings.lines())).filter(|it| !it.voters.is_empty());
         state.synced_followers = Srvr(&metrics).number("zk_synced_followers");
         state.log_syncs = Srvr(&metrics).number("zk_cnt_fsynctime");
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use admin_types::members::{Role, Standing};
+use admin_types::members::{Role, Roster, Standing};
 use zab::leader::ACK_MAX_MS;
 use zab::member::Member;
 use zab::{ServerState, ZabState};
@@ -29,8 +29,7 @@ impl ServerHandle {
         });
         Standing {
             id,
-            voters: self.status().members().voters().map(|voter| voter.id.0).collect(),
-            members: self.status().members().members.keys().map(|id| id.0).collect(),
+            roster: Roster::parse(self.status().members().to_lines().iter().map(String::as_str)),
             zxid: Some(self.tree().last_processed()),
             version: Some(self.version().full()),
             is_observer: self.config().ensemble.role == config::Role::Observer,
@@ -88,13 +87,18 @@ fn of_member(member: &Member, me: i64, now_ms: i64) -> Standing {
     let observers = member.observer_master().into_iter().flat_map(|it| it.observer_views());
     let observers = observers.filter(|view| view.is_synced).map(|view| view.server);
     let learners = member.leader().into_iter().flat_map(|leader| leader.acknowledging(now_ms));
+    let learners = Vec::from_iter(learners);
+    let views = member.leader().into_iter().flat_map(|leader| leader.learner_views());
+    let followers = views.filter(|view| view.is_follower && learners.contains(&view.server));
+    let followers = followers.map(|view| view.server.0).collect();
     let leader = member.learner().map_or(me, |(_, leader)| leader.0);
     Standing {
         role,
         leader: is_in_contact.then_some(leader),
         epoch: member.current_epoch().0,
         fault: fault.map(str::to_owned),
-        acknowledging: learners.chain(observers).map(|id| id.0).collect(),
+        acknowledging: learners.into_iter().chain(observers).map(|id| id.0).collect(),
+        followers,
         is_changing: member.leader().is_some_and(|leader| leader.is_changing()),
         ..Standing::default()
     }
