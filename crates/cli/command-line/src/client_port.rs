@@ -46,6 +46,11 @@ pub struct ClientPort {
 }
 
 impl ClientPort {
+    /// The subtree that belongs to the servers, unless a chroot hides it.
+    pub fn own_nodes(&self) -> Option<&'static str> {
+        self.chroot().is_empty().then_some(ops::subtree::path::OWN_NODES)
+    }
+
     /// The chroot of the connect string: empty, or a path.
     pub fn chroot(&self) -> &str {
         crate::addressing::chroot_of(&self.servers)

@@ -59,8 +59,8 @@ where
 }
 
 impl<'a> Side<'a> {
-    pub fn server(client: &'a client::Client, root: &'a str) -> Self {
-        Side::Server(Box::new(Export::new(client, root)))
+    pub fn server(client: &'a client::Client, root: &'a str, except: Option<&str>) -> Self {
+        Side::Server(Box::new(Export::new(client, root, except)))
     }
 
     pub fn file(records: Records) -> Self {

@@ -56,14 +56,25 @@ impl ExportWriter {
     where
         E: From<Failure> + From<client::Error>,
     {
-        let mut export = Export::new(server.client, root);
+        let mut export = Export::new(server.client, root, server.port.own_nodes());
         let Some(top) = export.next().await? else { return Ok(()) };
         let coverage = server.coverage::<E>(root).await?;
         self.is_private |= coverage.is_none();
         let is_granted = matches!(coverage, Some(Coverage::Part | Coverage::Whole));
-        self.add(&Record { is_granted, ..top })?;
-        while let Some(record) = export.next().await? {
+        let mut first_masked = None;
+        let mut next = Some(Record { is_granted, ..top });
+        while let Some(record) = next {
+            if first_masked.is_none() && record.has_masked_acl() {
+                first_masked = Some(record.path_below(root));
+            }
             self.add(&record)?;
+            next = export.next().await?;
+        }
+        if let Some(path) = first_masked {
+            server.output.note(&format!(
+                "the export lacks the digests of some ACLs, such as that of {path}; reading them \
+                 needs the permission ADMIN"
+            ));
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use client::ErrorCode;
 use ops::access::coverage::Coverage;
-use ops::subtree::path::OWN_NODES;
+use ops::subtree::path::{OWN_NODES, is_within};
 use ops::subtree::{Deletion, Difference, Import, Imported, Record, Removable, Seen, Walk};
 use ops::{Failure, counted};
 
@@ -111,6 +111,13 @@ impl ImportJob<'_> {
     async fn next(&self, records: &mut Records) -> Result<Option<Record>, Failure> {
         let Some(record) = records.next().await? else { return Ok(None) };
         record.check(self.root).map_err(|error| Failure::new(error.to_string()))?;
+        if !self.is_agreed && record.has_masked_acl() {
+            return Err(Failure::new(format!(
+                "{}: its ACL lacks a digest, so that user would have no access. Export it with the \
+                 permission ADMIN, or pass --yes",
+                record.path_below(self.root)
+            )));
+        }
         Ok(Some(record))
     }
 
@@ -170,6 +177,10 @@ impl ImportJob<'_> {
                 "--prune needs a file, because a pipe that breaks looks like a smaller export";
             return Err(Failure::invalid(text).into());
         }
+        if is_within(&format!("{}{}", self.server.port.chroot(), self.root), OWN_NODES) {
+            let text = "/zookeeper belongs to the servers, and cannot be pruned";
+            return Err(Failure::invalid(text).into());
+        }
         let mut wanted = HashSet::new();
         let mut records = self.open()?;
         while let Some(record) = self.next(&mut records).await? {
@@ -182,7 +193,8 @@ impl ImportJob<'_> {
             }
         }
         let mut removable = Removable::default();
-        let mut walk = Walk::names(self.server.client, self.root).except(Some(OWN_NODES));
+        let mut walk =
+            Walk::names(self.server.client, self.root).except(self.server.port.own_nodes());
         loop {
             match walk.next().await {
                 Ok(Some(node)) if wanted.contains(&node.path) => {}

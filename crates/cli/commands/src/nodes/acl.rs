@@ -8,7 +8,7 @@ use ops::subtree::{self, AclChange, Walk, acl_json, acl_word};
 use serde_json::json;
 
 use super::{catch_up, explain};
-use crate::subtrees::{Readable, own_nodes};
+use crate::subtrees::Readable;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -71,7 +71,7 @@ struct Set {
 impl Args {
     pub(crate) async fn run(&self, output: Output) -> Outcome {
         let connection = self.target.resolve()?.open(output).await?;
-        let except = own_nodes(&connection.port);
+        let except = connection.port.own_nodes();
         let work = async |client: &Client| match &self.verb {
             Verb::Get(get) => get.run(client, output).await,
             Verb::Set(set) => set.run(client, except, output).await,

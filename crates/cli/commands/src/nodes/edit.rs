@@ -13,6 +13,7 @@ use serde_json::json;
 
 use super::write::explain_write;
 use super::{catch_up, explain};
+use crate::process::report_interruption;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -47,6 +48,7 @@ impl Args {
         }
         let file =
             save(path, old).map_err(|error| Failure::file("write to", &env::temp_dir(), &error))?;
+        report_interruption(output, &format!("your text is kept in {}", file.display()))?;
         let edited = run_editor(&file);
         let new = read_value(&file).map_err(|error| Failure::file("read", &file, &error))?;
         let new = without_added_newline(&new, old);

@@ -1,15 +1,17 @@
 //! `oxkeeper rm`
 
+use std::collections::BTreeSet;
+use std::iter::successors;
+
 use client::{Client, ErrorCode};
 use command_line::prompt::confirm;
 use command_line::{ClientPort, Failure, Lines, Outcome, Output, Progress, TargetArgs, znode_path};
-use ops::subtree::path::{OWN_NODES, is_within};
+use ops::subtree::path::{OWN_NODES, is_within, parent};
 use ops::subtree::{Deletion, Walk};
 use serde_json::json;
 
 use super::explain;
 use crate::process::report_interruption;
-use crate::subtrees::own_nodes;
 
 /// How often a subtree is listed, if other clients keep creating nodes in it.
 const ROUNDS_MAX: usize = 5;
@@ -104,7 +106,10 @@ impl Args {
     ) -> Result<(), Failure> {
         client.sync("/").await?;
         let mut plans = Vec::new();
-        for top in &self.path {
+        let named = BTreeSet::from_iter(self.path.iter().map(String::as_str));
+        let is_outermost =
+            |top: &&str| !successors(parent(top), |path| parent(path)).any(|it| named.contains(it));
+        for top in named.iter().copied().filter(is_outermost) {
             let paths = match list(client, port, top).await {
                 Err(error) if self.is_forced(&error) => Vec::new(),
                 paths => paths.map_err(|error| explain(error, top, ""))?,
@@ -183,7 +188,7 @@ impl Args {
 
 /// The paths of a subtree, children first. The root stays, and so do the servers' own nodes.
 async fn list(client: &Client, port: &ClientPort, top: &str) -> Result<Vec<String>, client::Error> {
-    let mut paths = Walk::names(client, top).except(own_nodes(port)).paths_to_delete().await?;
+    let mut paths = Walk::names(client, top).except(port.own_nodes()).paths_to_delete().await?;
     paths.pop_if(|path| path == "/");
     Ok(paths)
 }

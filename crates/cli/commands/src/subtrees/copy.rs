@@ -136,7 +136,9 @@ impl Job {
         }
         catch_up(from.client, &self.path).await?;
         let mut progress = Progress::on_terminal("nodes read");
-        let source = Source::read(from.client, &self.path, &self.to, move || progress.add(1)).await;
+        let except = from.port.own_nodes();
+        let source =
+            Source::read(from.client, &self.path, &self.to, except, move || progress.add(1)).await;
         let mut source = source.map_err(|error| explain(error, &self.path, ""))?;
         self.check(action, &source)?;
         let risks = self.risks(&mut source, from, to).await?;
@@ -255,6 +257,7 @@ impl Job {
         if error.code() == ErrorCode::BadVersion {
             let path = error.path().unwrap_or(&self.path);
             failure.message = format!("another client has changed {path} meanwhile");
+            failure.message.extend(error.detail().map(|detail| format!(": {detail}")));
             failure.exit_code = Some(exit_code::VERSION_CONFLICT);
         }
         failure.message += &format!(". {}", writer.state(is_unknown));

@@ -4,11 +4,13 @@ use std::path::{Path, PathBuf};
 
 use client::{Client, ErrorCode};
 use command_line::exports::{self, Records, Side};
-use command_line::{Failure, Lines, Outcome, Output, TargetArgs, exit_code, lenient_znode_path};
+use command_line::{
+    ClientPort, Failure, Lines, Outcome, Output, TargetArgs, exit_code, lenient_znode_path,
+};
 use serde_json::json;
 
 use super::file_named;
-use crate::nodes::{catch_up, explain, with_client};
+use crate::nodes::{catch_up, explain};
 
 #[derive(Debug, clap::Args)]
 #[command(mut_group("second", |group| group.required(true)), after_help = "\
@@ -54,29 +56,41 @@ impl Args {
         let other = other.as_ref().unwrap_or(&self.path);
         let elsewhere =
             to_context.as_ref().map(|name| self.target.resolve_other(name)).transpose()?;
-        with_client(&self.target, output, async |client| {
-            let here = side(client, &self.path, "").await?;
+        let connection = self.target.resolve()?.open(output).await?;
+        let port = &connection.port;
+        let work = async |client: &Client| {
+            let here = side(client, port, &self.path, "").await?;
             if let Some(file) = file {
                 return compare(here, Side::file(records(file)?), output).await;
             }
             let Some(elsewhere) = elsewhere else {
-                let there = side(client, other, "; to compare with an export, pass --file").await?;
-                return compare(here, there, output).await;
+                let advice = "; to compare with an export, pass --file";
+                return compare(here, side(client, port, other, advice).await?, output).await;
             };
             let advice = format!(" on {}", elsewhere.name());
+            let second = elsewhere.open(output).await?;
             let work = async |client: &Client| {
-                compare(here, side(client, other, &advice).await?, output).await
+                compare(here, side(client, &second.port, other, &advice).await?, output).await
             };
-            elsewhere.open(output).await?.run_once(work).await
-        })
-        .await
+            second.run_once(work).await
+        };
+        connection.run_once(work).await.map(|()| 0)
     }
 }
 
-async fn side<'a>(client: &'a Client, path: &'a str, advice: &str) -> Result<Side<'a>, Failure> {
+async fn side<'a>(
+    client: &'a Client,
+    port: &ClientPort,
+    path: &'a str,
+    advice: &str,
+) -> Result<Side<'a>, Failure> {
     catch_up(client, path).await?;
     let missing = || explain(client::Error::new(ErrorCode::NoNode), path, advice);
-    client.exists(path).await?.map(|_| Side::server(client, path)).ok_or_else(missing)
+    client
+        .exists(path)
+        .await?
+        .map(|_| Side::server(client, path, port.own_nodes()))
+        .ok_or_else(missing)
 }
 
 fn records(file: &Path) -> Result<Records, Failure> {

@@ -15,7 +15,7 @@ use ops::{counted, shell_word};
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
 
-use super::{Readable, own_nodes};
+use super::Readable;
 use crate::nodes::catch_up;
 use crate::process::report_interruption;
 
@@ -134,7 +134,7 @@ impl Args {
         output: Output,
     ) -> Result<(), Failure> {
         let filter = self.filter();
-        let walk = filter.walk(client, &self.path).except(own_nodes(port));
+        let walk = filter.walk(client, &self.path).except(port.own_nodes());
         let mut nodes = Readable::new(walk, output).with_progress();
         let mut removable = Removable::default();
         while let Some(node) = nodes.next().await? {
@@ -152,7 +152,11 @@ impl Args {
         if self.dry_run {
             return completeness;
         }
-        let undo = self.undelete_command(client, target);
+        let undo = self.undelete_command(client, target, &port.servers);
+        if !plan.is_empty() {
+            // A process that is killed prints no report.
+            output.note(&format!("to undo this run: {undo}"));
+        }
         let mut deletion = Deletion::new(client);
         deletion.chroot_len = port.chroot().len();
         report_interruption(
@@ -225,7 +229,7 @@ impl Args {
     }
 
     /// It has the address of this command, but no login.
-    fn undelete_command(&self, client: &Client, target: &Target) -> String {
+    fn undelete_command(&self, client: &Client, target: &Target, servers: &str) -> String {
         let settings = &self.target.settings;
         let mut words =
             vec!["oxkeeper undelete --session".to_owned(), client.session().id.to_string()];
@@ -233,8 +237,12 @@ impl Args {
         words.extend(
             self.target.context.iter().map(|name| format!("--context {}", shell_word(name))),
         );
-        if !settings.servers.is_empty() {
-            words.push(format!("--servers {}", shell_word(target.name())));
+        // Beside a named admin port, `undelete` would ignore the chroot of the variable.
+        let has_chroot_variable = !target.chroot().is_empty()
+            && self.target.context.is_none()
+            && std::env::var_os("OXKEEPER_SERVERS").is_some();
+        if !settings.servers.is_empty() || has_chroot_variable {
+            words.push(format!("--servers {}", shell_word(servers)));
         }
         words.extend(settings.admin.iter().map(|admin| format!("--admin {}", shell_word(admin))));
         words.join(" ")

@@ -11,17 +11,11 @@ pub(crate) mod usage;
 use std::path::Path;
 
 use client::ErrorCode;
-use command_line::{ClientPort, Failure, Output, Progress};
+use command_line::{Failure, Output, Progress};
 use ops::counted;
-use ops::subtree::path::OWN_NODES;
 use ops::subtree::{Visited, Walk};
 
 use crate::nodes::explain;
-
-/// The subtree that belongs to the servers, unless a chroot hides it.
-pub(crate) fn own_nodes(port: &ClientPort) -> Option<&'static str> {
-    port.chroot().is_empty().then_some(OWN_NODES)
-}
 
 /// `None` for standard input or output.
 fn file_named(file: &Path) -> Option<&Path> {

@@ -174,3 +174,26 @@ fn rm_takes_several_paths_and_txn_applies_all_or_nothing() {
     assert_eq!(fixture.run("ls /"), "a\nc\nzookeeper\n");
     assert_eq!(fixture.run("rm -r /a /a/b /c") + &fixture.run("ls /"), "zookeeper\n");
 }
+
+#[test]
+fn below_a_chroot_a_node_named_zookeeper_is_an_ordinary_one() {
+    let fixture = Fixture::new();
+    fixture.run("create -p /tenant/zookeeper/a");
+    assert_eq!(fixture.sh("$OX export / --servers $OXKEEPER_SERVERS/tenant").lines().count(), 3);
+    fixture.run("export /tenant/zookeeper/a a.jsonl");
+    fixture.fails("import --prune --yes /zookeeper/quota a.jsonl", 1, "belongs to the servers");
+}
+
+#[test]
+fn an_import_leaves_no_acl_that_nobody_has_asked_for() {
+    let fixture = Fixture::new();
+    fixture.sh("$OX create /old v1 --acl world:anyone:ra");
+    let record = r#"{"path":"","data":"v2","acl":["ip:10.0.0.1:r","world:anyone:a"]}"#;
+    fs::write(fixture.path("closed.jsonl"), record).unwrap();
+    fixture.fails("import -f /old closed.jsonl", 1, "an ACL");
+    assert_eq!(fixture.run("acl get /old") + &fixture.run("get /old"), "world:anyone:ra\nv1");
+
+    fixture.run("create /shared --acl auth::cdrwa,world:anyone:r --auth digest:bob:secret");
+    assert!(fixture.sh("$OX export /shared masked.jsonl 2>&1").contains("lacks the digests"));
+    fixture.fails("import /copy masked.jsonl", 1, "lacks a digest");
+}

@@ -20,6 +20,8 @@ pub(super) struct Finder<'a> {
     position: Zxid,
     /// The sessions that have had a transaction, and are not closed.
     sessions: HashSet<SessionId>,
+    /// Those of them that were opened after `start`.
+    opened: HashSet<SessionId>,
     ephemerals: Ephemerals,
     open: BTreeMap<SessionId, Series>,
     ended: Vec<Series>,
@@ -54,6 +56,7 @@ impl<'a> Finder<'a> {
             start_ms: None,
             position: start,
             sessions: HashSet::new(),
+            opened: HashSet::new(),
             ephemerals: Ephemerals::default(),
             open: BTreeMap::new(),
             ended: Vec::new(),
@@ -68,7 +71,9 @@ impl<'a> Finder<'a> {
     }
 
     pub fn memory_bytes(&self) -> usize {
-        self.series_bytes + self.ephemerals.bytes + self.sessions.len() * ENTRY_BYTES
+        self.series_bytes
+            + self.ephemerals.bytes
+            + (self.sessions.len() + self.opened.len()) * ENTRY_BYTES
     }
 
     pub fn observe(&mut self, record: &TxnRecord) {
@@ -80,7 +85,9 @@ impl<'a> Finder<'a> {
             single => std::slice::from_ref(single),
         };
         match txn {
+            Txn::CreateSession { .. } => drop(self.opened.insert(session)),
             Txn::CloseSession { .. } => {
+                self.opened.remove(&session);
                 self.end(session);
                 self.ephemerals.remove_all_of(session);
             }
@@ -224,6 +231,7 @@ impl<'a> Finder<'a> {
             is_complete: false,
             is_bulk: false,
             is_unfinished: false,
+            has_session_start: self.opened.contains(&session),
             may_begin_earlier: self.start.counter() > 0
                 && is_near_start
                 && !self.sessions.contains(&session),

@@ -45,6 +45,8 @@ pub struct Deletion {
     is_bulk: bool,
     /// Whether it looks like a recursive delete that has not reached its top.
     is_unfinished: bool,
+    /// Whether the searched history has the opening of its first session, and so all its deletes.
+    pub has_session_start: bool,
     /// Whether its beginning may be older than the history.
     pub may_begin_earlier: bool,
 }
@@ -116,11 +118,16 @@ pub(crate) fn find(
 }
 
 /// The same deletions, with all those of one session as one. It has no delete of another session.
-pub(crate) fn merged(deletions: Vec<Deletion>, session: SessionId) -> Vec<Deletion> {
+/// `is_all` says that the history has every transaction that there ever was.
+pub(crate) fn merged(deletions: Vec<Deletion>, session: SessionId, is_all: bool) -> Vec<Deletion> {
     let (own, mut all): (Vec<_>, Vec<_>) =
         deletions.into_iter().partition(|deletion| deletion.sessions.contains(&session));
     let whole = own.into_iter().reduce(finder::continued);
-    all.extend(whole.map(|whole| Deletion { sessions: vec![session], ..whole }));
+    all.extend(whole.map(|whole| Deletion {
+        sessions: vec![session],
+        may_begin_earlier: !whole.has_session_start && !is_all,
+        ..whole
+    }));
     all.sort_by_key(|deletion| deletion.last);
     all
 }

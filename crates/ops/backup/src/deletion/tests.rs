@@ -6,8 +6,8 @@ use super::*;
 /// that must have emptied the path. Without either, none may be chosen. The words are:
 ///
 /// `@N` session N goes on, `-/a/b` a delete, `+/a/b` a create, `*/a/b` that of an ephemeral,
-/// `[-/a/b,+/a/c]` a multi, `!` a delete that fails as not empty, `~/a` a container's removal, `x`
-/// the end of the session, `3s` a pause.
+/// `[-/a/b,+/a/c]` a multi, `!` a delete that fails as not empty, `~/a` a container's removal, `o`
+/// and `x` the opening and the end of the session, `3s` a pause.
 #[track_caller]
 fn check(script: &str) -> Vec<Deletion> {
     let mut finder = Finder::new("/a", Zxid::new(1, 0));
@@ -43,6 +43,7 @@ fn txn(word: &str) -> Txn {
         ("-", path) => Txn::Delete { path: path.into() },
         ("~", path) => Txn::DeleteContainer { path: path.into() },
         ("!", _) => Txn::Error { code: ErrorCode::NotEmpty.code() },
+        ("o", _) => Txn::CreateSession { timeout_ms: 30_000 },
         ("x", _) => Txn::CloseSession { paths: None },
         ("[", parts) => Txn::Multi(parts.trim_end_matches(']').split(',').map(txn).collect()),
         (kind, path) => Txn::Create(CreateTxn {
@@ -119,4 +120,12 @@ fn otherwise_the_user_picks() {
     check("@1 -/a/b 2s @2 -/a/c 2s @3 -/a");
     // The path of an ephemeral whose session has ended can be a persistent node later.
     assert_eq!(check("*/a/e x @2 +/a/e -/a/e @3 -/a/f").len(), 2);
+}
+
+#[test]
+fn the_deletes_of_a_session_are_known_to_be_all_only_after_its_opening() {
+    for (script, may_begin_earlier) in [("o -/a/b 99s -/a/c", false), ("-/a/b 99s -/a/c", true)] {
+        let [whole] = &merged(check(script), SessionId(1), false)[..] else { panic!("{script}") };
+        assert_eq!((whole.nodes, whole.may_begin_earlier), (2, may_begin_earlier), "{script}");
+    }
 }

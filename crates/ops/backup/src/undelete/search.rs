@@ -77,8 +77,10 @@ impl<'a> Search<'a> {
             }
             Undo::Deletion(id) => self.find(&span, Some(&|all| with_id(all, id)))?,
             Undo::Session(id) => {
-                let all = self.find(&span, Some(&|all| first_of_session(all, id)))?;
-                deletion::merged(all, id)
+                let whole: deletion::Wanted<'_> =
+                    &|all| first_of_session(all, id).filter(|first| first.has_session_start);
+                let is_all = span.snapshots.first() == Some(&Zxid::ZERO);
+                deletion::merged(self.find(&span, Some(whole))?, id, is_all)
             }
             Undo::ByRule => self.find(&span, Some(&deletion::last_of_path))?,
         };

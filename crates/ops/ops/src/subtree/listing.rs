@@ -51,6 +51,13 @@ enum Reply {
     Stat(Pending<Option<Stat>>),
 }
 
+impl Level {
+    /// A level of a mere chain needs no share of the window.
+    fn has_work(&self) -> bool {
+        self.in_flight + self.unsent.len() + self.received.len() > 1
+    }
+}
+
 impl<'a> Listing<'a> {
     pub fn new(reads: Watching<'a>, roots: Vec<String>) -> Self {
         Listing {
@@ -80,7 +87,8 @@ impl<'a> Listing<'a> {
 
     /// Fills the windows. The depth of the next node gets a request in any case.
     fn send(&mut self, needed_depth: usize) {
-        let share = (WINDOW / self.levels.len()).clamp(1, LEVEL_WINDOW_MAX);
+        let busy = self.levels.iter().filter(|level| level.has_work()).count();
+        let share = (WINDOW / busy.max(1)).clamp(1, LEVEL_WINDOW_MAX);
         for depth in 0..self.levels.len() {
             let has_work_below =
                 self.levels.get(depth + 1).is_some_and(|below| below.unsent.len() >= WINDOW);

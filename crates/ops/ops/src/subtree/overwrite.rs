@@ -53,6 +53,7 @@ pub(super) struct Existing {
     acl: AclList,
     aversion: i32,
     has_other_data: bool,
+    has_interim_acl: bool,
 }
 
 impl Existing {
@@ -97,7 +98,12 @@ pub(super) async fn read(
         if stat.data_length.unsigned_abs() as usize == entry.data_len() {
             values.push((found.len(), client.get(&entry.path)));
         }
-        found.push(Some(Existing { acl, aversion: stat.aversion, has_other_data: true }));
+        found.push(Some(Existing {
+            acl,
+            aversion: stat.aversion,
+            has_other_data: true,
+            has_interim_acl: false,
+        }));
     }
     for (at, value) in values {
         match (value.await, &mut found[at]) {
@@ -130,11 +136,13 @@ impl<'a> Overwrites<'a> {
         for (at, (entry, node, _)) in self.nodes.iter_mut().enumerate() {
             if let Some(acl) = node.interim_acl(entry) {
                 pipeline.push(at, 0, self.client.set_acl(&entry.path, &acl, Some(node.aversion)));
+                node.has_interim_acl = true;
                 node.aversion = node.aversion.wrapping_add(1);
             }
         }
         self.receive(&mut pipeline).await;
-        for (at, (entry, node, outcome)) in self.nodes.iter().enumerate() {
+        for (at, (entry, node, outcome)) in self.nodes.iter_mut().enumerate() {
+            node.has_interim_acl &= outcome.is_ok();
             if outcome.is_ok() && node.has_other_data {
                 let reply = match &entry.record.data {
                     Some(data) => self.client.set(&entry.path, data, None),
@@ -150,10 +158,13 @@ impl<'a> Overwrites<'a> {
     pub async fn set_acls(mut self) -> Vec<Result<(), Error>> {
         let mut pipeline = Pipeline::default();
         for (at, (entry, node, outcome)) in self.nodes.iter().enumerate() {
-            if outcome.is_ok() && !is_same_acl(&node.acl, &entry.acl) {
-                let reply = self.client.set_acl(&entry.path, &entry.acl, Some(node.aversion));
-                pipeline.push(at, 0, reply);
-            }
+            let acl = match outcome {
+                Ok(()) if !is_same_acl(&node.acl, &entry.acl) => &entry.acl,
+                // It keeps its old value, and so its old readers.
+                Err(_) if node.has_interim_acl => &node.acl,
+                _ => continue,
+            };
+            pipeline.push(at, 0, self.client.set_acl(&entry.path, acl, Some(node.aversion)));
         }
         self.receive(&mut pipeline).await;
         self.nodes.into_iter().map(|(_, _, outcome)| outcome).collect()
@@ -161,7 +172,8 @@ impl<'a> Overwrites<'a> {
 
     async fn receive(&mut self, pipeline: &mut Pipeline<usize>) {
         while let Some((at, outcome)) = pipeline.next().await {
-            self.nodes[at].2 = outcome;
+            let (_, _, first) = &mut self.nodes[at];
+            *first = first.clone().and(outcome);
         }
     }
 }

@@ -4,7 +4,7 @@ use client::AclList;
 use proto::{EphemeralRules, EphemeralType};
 use serde_json::{Map, Value, json};
 
-use super::acl::{acl_word, parse_acl};
+use super::acl::{acl_word, is_masked, parse_acl};
 use super::json::{data_json, parse_data};
 use super::sequence;
 use super::walk::Visited;
@@ -145,6 +145,12 @@ impl Record {
             return Err(InvalidRecord::Acl { path: self.path_below(root) });
         }
         Ok(())
+    }
+
+    /// Whether the server has hidden a digest of the ACL from the exporting client.
+    pub fn has_masked_acl(&self) -> bool {
+        self.acl.iter().any(|entry| entry.starts_with("digest:"))
+            && self.acl_list().is_some_and(|acl| is_masked(&acl))
     }
 
     /// The ACL for a server; `None` when an entry is invalid.

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use client::{Client, Options};
 use command_line::exports::{self, Records, Side};
+use ops::subtree::path::OWN_NODES;
 use serde_json::json;
 
 use super::Context;
@@ -14,7 +15,7 @@ use crate::shell::failure::{Failure, Outcome};
 pub(super) async fn diff(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let root = args.words[1].as_str();
     let other = args.words[2].as_str();
-    let here = Side::server(cx.client, root);
+    let here = Side::server(cx.client, root, cx.port.own_nodes());
     if Path::new(other).is_file() {
         return compare(cx, here, Side::file(Records::open(other.as_ref())?)).await;
     }
@@ -35,7 +36,7 @@ pub(super) async fn diff(cx: &Context<'_>, args: &Arguments) -> Outcome {
 
     let connected = options.connect(servers).await;
     let client: Client = connected.map_err(|error| Failure::new(error.to_string()))?;
-    let there = Side::server(&client, path);
+    let there = Side::server(&client, path, Some(OWN_NODES));
     let outcome = compare(cx, here, there).await;
     // The second session served only this comparison.
     let _ = client.close().await;

@@ -13,7 +13,7 @@ use crate::subtree::sequence;
 const OP_BYTES: usize = 48;
 const ACL_ENTRY_BYTES: usize = 12;
 /// Created and deleted in the same transaction, so no client can read it.
-const CHECK_PREFIX: &str = "oxkeeper-move-check-";
+pub(super) const CHECK_PREFIX: &str = "oxkeeper-move-check-";
 
 pub(super) enum Part<'a> {
     Create(&'a Node),
@@ -28,10 +28,22 @@ pub(super) enum Part<'a> {
 }
 
 impl<'a> Part<'a> {
-    /// The counter is advanced before any child exists that could have the placeholder's name.
-    pub fn creating(node: &'a Node) -> impl Iterator<Item = Self> + Send {
-        let steps = (0..node.steps).map(|_| Part::Advance(node.placeholder()));
-        [Part::Create(node)].into_iter().chain(steps)
+    /// Creates the nodes, which are in the order of a walk, and advances their counters.
+    ///
+    /// A counter is advanced before a child exists that could have the placeholder's name. But the
+    /// servers remove an empty container that has a counter, so that one waits for its first child.
+    pub fn creating(nodes: &'a [Node]) -> impl Iterator<Item = Self> + Send {
+        let is_container = |node: &&Node| node.kind == EphemeralType::Container;
+        (0..=nodes.len()).flat_map(move |at| {
+            let node = nodes.get(at);
+            let earlier = at.checked_sub(1).map(|at| &nodes[at]).filter(is_container);
+            let advanced = earlier.into_iter().chain(node.filter(|node| !is_container(node)));
+            node.map(Part::Create).into_iter().chain(advanced.flat_map(Part::advancing))
+        })
+    }
+
+    fn advancing(node: &'a Node) -> impl Iterator<Item = Self> + Send {
+        (0..node.steps).map(|_| Part::Advance(node.placeholder()))
     }
 
     /// Fails if `parent` has got a child since it had this counter. A version check cannot see
@@ -89,7 +101,7 @@ pub(super) fn move_bytes(nodes: &[Node], max: usize) -> Option<usize> {
         nodes.iter().filter(|node| node.stat.num_children > 0).map(|node| node.source.as_str());
     let parents = inner.chain(nodes.first().map(Node::source_parent));
     let checks = parents.map(|parent| Part::check_counter(parent, 0));
-    let changes = nodes.iter().flat_map(|node| Part::creating(node).chain([Part::Delete(node)]));
+    let changes = Part::creating(nodes).chain(nodes.iter().map(Part::Delete));
     let add = |sum, part: Part<'_>| Some(sum + part.bytes()).filter(|sum| *sum <= max);
     checks.chain(changes).try_fold(OP_BYTES, add)
 }

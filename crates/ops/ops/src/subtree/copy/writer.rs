@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 
 use client::{Client, Error, ErrorCode, Stat};
 
-use super::transaction::{Part, deletion_bytes, move_bytes};
+use super::transaction::{CHECK_PREFIX, Part, deletion_bytes, move_bytes};
 use super::{Action, Node};
+use crate::subtree::path::parent;
 use crate::subtree::sequence::counter;
 
 /// Larger transactions would hold up other clients.
@@ -95,15 +96,13 @@ impl<'a> Writer<'a> {
     async fn create_all(&mut self) -> Result<(), Error> {
         let mut batch = Vec::new();
         let mut bytes = 0;
-        for node in self.nodes {
-            for part in Part::creating(node) {
-                if bytes + part.bytes() > self.batch_bytes && !batch.is_empty() {
-                    self.commit(&std::mem::take(&mut batch)).await?;
-                    bytes = 0;
-                }
-                bytes += part.bytes();
-                batch.push(part);
+        for part in Part::creating(self.nodes) {
+            if bytes + part.bytes() > self.batch_bytes && !batch.is_empty() {
+                self.commit(&std::mem::take(&mut batch)).await?;
+                bytes = 0;
             }
+            bytes += part.bytes();
+            batch.push(part);
         }
         self.commit(&batch).await
     }
@@ -132,13 +131,17 @@ impl<'a> Writer<'a> {
         for _ in 0..ATTEMPTS_MAX {
             let (mut parts, deletes) = self.checks_and_deletes(nodes).await?;
             if self.atomic_bytes.is_some() {
-                parts.extend(nodes.iter().flat_map(Part::creating));
+                parts.extend(Part::creating(nodes));
             }
             parts.extend(deletes);
             let Err(error) = self.commit(&parts).await else { return Ok(()) };
             match (error.code(), error.path()) {
                 (ErrorCode::NoNode, path) if path != Some(&self.nodes[0].target) => {}
                 (ErrorCode::NotEmpty, Some(path)) => return Err(changed(path)),
+                (ErrorCode::NoAuth, Some(path)) if path.ends_with(CHECK_PREFIX) => {
+                    let error = Error::new(ErrorCode::NoAuth).at(parent(path).unwrap_or("/"));
+                    return Err(error.because("moving its children needs CREATE and DELETE"));
+                }
                 _ => return Err(error),
             }
         }
