@@ -111,6 +111,13 @@ impl ImportJob<'_> {
     async fn next(&self, records: &mut Records) -> Result<Option<Record>, Failure> {
         let Some(record) = records.next().await? else { return Ok(None) };
         record.check(self.root).map_err(|error| Failure::new(error.to_string()))?;
+        // Only the export of a chroot has such a record.
+        if self.root == "/"
+            && self.server.port.own_nodes().is_some_and(|own| is_within(&record.path, own))
+        {
+            let text = "/zookeeper belongs to the servers; import this export below another path";
+            return Err(Failure::invalid(text));
+        }
         if !self.is_agreed && record.has_masked_acl() {
             return Err(Failure::new(format!(
                 "{}: its ACL lacks a digest, so that user would have no access. Export it with the \

@@ -49,7 +49,9 @@ impl Args {
         let file =
             save(path, old).map_err(|error| Failure::file("write to", &env::temp_dir(), &error))?;
         report_interruption(output, &format!("your text is kept in {}", file.display()))?;
-        let edited = run_editor(&file);
+        let editing = file.clone();
+        let edited = tokio::task::spawn_blocking(move || run_editor(&editing)).await;
+        let edited = edited.unwrap_or_else(|error| Err(Failure::new(error.to_string())));
         let new = read_value(&file).map_err(|error| Failure::file("read", &file, &error))?;
         let new = without_added_newline(&new, old);
         let written = match edited {

@@ -217,7 +217,7 @@ fn a_looser_acl_needs_consent() {
 #[test]
 fn an_import_closes_a_node_before_it_gets_a_protected_value() {
     let fixture = Fixture::new();
-    fixture.run(&format!("create /from secret --acl auth::r {OWNER}"));
+    fixture.run(&format!("create /from secret --acl auth::ra {OWNER}"));
     fixture.run("create /stays-open plain --acl world:anyone:rw");
     fixture.sh(&format!("zk {OWNER} export /from closed.jsonl; zk create /to"));
     fixture.fails("cli import -f /stays-open closed.jsonl", 1, "Insufficient permission");

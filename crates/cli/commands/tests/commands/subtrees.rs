@@ -180,6 +180,8 @@ fn below_a_chroot_a_node_named_zookeeper_is_an_ordinary_one() {
     let fixture = Fixture::new();
     fixture.run("create -p /tenant/zookeeper/a");
     assert_eq!(fixture.sh("$OX export / --servers $OXKEEPER_SERVERS/tenant").lines().count(), 3);
+    fixture.run("export /tenant all.jsonl");
+    fixture.fails("import --yes / all.jsonl", 1, "below another path");
     fixture.run("export /tenant/zookeeper/a a.jsonl");
     fixture.fails("import --prune --yes /zookeeper/quota a.jsonl", 1, "belongs to the servers");
 }

@@ -123,9 +123,11 @@ fn otherwise_the_user_picks() {
 }
 
 #[test]
-fn the_deletes_of_a_session_are_known_to_be_all_only_after_its_opening() {
-    for (script, may_begin_earlier) in [("o -/a/b 99s -/a/c", false), ("-/a/b 99s -/a/c", true)] {
-        let [whole] = &merged(check(script), SessionId(1), false)[..] else { panic!("{script}") };
+fn the_deletes_of_a_session_may_be_incomplete_if_it_is_older_than_the_history() {
+    for (script, may_begin_earlier) in
+        [("o -/a/b 99s -/a/c x", false), ("-/a/b 99s -/a/c x", true), ("-/a/b 99s -/a/c", false)]
+    {
+        let [whole] = &merged(check(script), SessionId(1))[..] else { panic!("{script}") };
         assert_eq!((whole.nodes, whole.may_begin_earlier), (2, may_begin_earlier), "{script}");
     }
 }

@@ -4,7 +4,7 @@ use ops::Moment;
 use proto::{SessionId, Zxid};
 use serde_json::Value;
 
-use crate::deletion::{self, Choice, Deletion};
+use crate::deletion::{self, Choice, Deletion, Opening};
 use crate::error::{Result, refuse};
 use crate::observer::Observer;
 use crate::replay::{State, rebuild};
@@ -78,9 +78,8 @@ impl<'a> Search<'a> {
             Undo::Deletion(id) => self.find(&span, Some(&|all| with_id(all, id)))?,
             Undo::Session(id) => {
                 let whole: deletion::Wanted<'_> =
-                    &|all| first_of_session(all, id).filter(|first| first.has_session_start);
-                let is_all = span.snapshots.first() == Some(&Zxid::ZERO);
-                deletion::merged(self.find(&span, Some(whole))?, id, is_all)
+                    &|all| first_of_session(all, id).filter(|first| first.opening == Opening::Seen);
+                deletion::merged(self.find(&span, Some(whole))?, id)
             }
             Undo::ByRule => self.find(&span, Some(&deletion::last_of_path))?,
         };

@@ -161,7 +161,7 @@ impl<'a> Overwrites<'a> {
             let acl = match outcome {
                 Ok(()) if !is_same_acl(&node.acl, &entry.acl) => &entry.acl,
                 // It keeps its old value, and so its old readers.
-                Err(_) if node.has_interim_acl => &node.acl,
+                Err(error) if node.has_interim_acl && is_refusal(error) => &node.acl,
                 _ => continue,
             };
             pipeline.push(at, 0, self.client.set_acl(&entry.path, acl, Some(node.aversion)));
@@ -176,4 +176,9 @@ impl<'a> Overwrites<'a> {
             *first = first.clone().and(outcome);
         }
     }
+}
+
+/// Whether a write has certainly not taken effect. After a lost connection it may have.
+fn is_refusal(error: &Error) -> bool {
+    matches!(error.code(), ErrorCode::NoAuth | ErrorCode::QuotaExceeded)
 }

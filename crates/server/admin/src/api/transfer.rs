@@ -10,6 +10,7 @@ use axum::response::IntoResponse;
 use config::text::LineReader;
 use futures_util::{StreamExt, stream};
 use history::Reservation;
+use ops::subtree::path::{OWN_NODES, is_within};
 use ops::subtree::{Import, Imported, Record};
 use rbac::Coverage;
 use serde::Deserialize;
@@ -159,6 +160,9 @@ fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
             return Err(invalid("the path must be empty or begin with a slash"));
         }
         let path = ops::znode_path(&record.path_below(root)).map_err(|why| invalid(&why))?;
+        if root == "/" && is_within(&path, OWN_NODES) {
+            return Err(invalid("/zookeeper belongs to the server; import below another path"));
+        }
         if record.acl.is_empty() || record.acl_list().is_none() {
             return Err(invalid("invalid ACL; expected entries of the form scheme:id:perms"));
         }

@@ -36,14 +36,19 @@ impl<'a> Part<'a> {
         let is_container = |node: &&Node| node.kind == EphemeralType::Container;
         (0..=nodes.len()).flat_map(move |at| {
             let node = nodes.get(at);
-            let earlier = at.checked_sub(1).map(|at| &nodes[at]).filter(is_container);
-            let advanced = earlier.into_iter().chain(node.filter(|node| !is_container(node)));
-            node.map(Part::Create).into_iter().chain(advanced.flat_map(Part::advancing))
+            let own = node.filter(|node| !is_container(node)).map(|node| (node, node.steps));
+            let container = at.checked_sub(1).map(|at| &nodes[at]).filter(is_container);
+            let earlier = container.map(|container| {
+                let has_child = node.is_some_and(|it| it.source_parent() == container.source);
+                // After one step an empty container is due for removal, with its counter.
+                (container, if has_child { container.steps } else { container.steps.min(1) })
+            });
+            let advances = earlier
+                .into_iter()
+                .chain(own)
+                .flat_map(|(node, steps)| (0..steps).map(|_| Part::Advance(node.placeholder())));
+            node.map(Part::Create).into_iter().chain(advances)
         })
-    }
-
-    fn advancing(node: &'a Node) -> impl Iterator<Item = Self> + Send {
-        (0..node.steps).map(|_| Part::Advance(node.placeholder()))
     }
 
     /// Fails if `parent` has got a child since it had this counter. A version check cannot see
