@@ -220,7 +220,7 @@ fn an_import_closes_a_node_before_it_gets_a_protected_value() {
     fixture.run(&format!("create /from secret --acl auth::ra {OWNER}"));
     fixture.run("create /stays-open plain --acl world:anyone:rw");
     fixture.sh(&format!("zk {OWNER} export /from closed.jsonl; zk create /to"));
-    fixture.fails("cli import -f /stays-open closed.jsonl", 1, "Insufficient permission");
+    fixture.fails("cli import -f --yes /stays-open closed.jsonl", 1, "Insufficient permission");
     assert_eq!(fixture.run("get /stays-open"), "plain");
     fixture.run("cli import -f /to closed.jsonl");
     fixture.run(&format!("cli diff /from closed.jsonl {OWNER}"));
