@@ -59,6 +59,7 @@ impl Site {
             .full_speed()
             .config("maxSessionTimeout", SESSION_TIMEOUT_MS)
             .config("oxkeeper.console", "read-write")
+            .config("oxkeeper.console.hosts", "test")
             .config("preAllocSize", 64)
             .config("admin.rateLimiterIntervalInMS", 0)
             .config("DigestAuthenticationProvider.superDigest", SUPER_DIGEST);

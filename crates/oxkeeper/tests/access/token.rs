@@ -121,6 +121,18 @@ fn a_program_that_poses_as_the_server_cannot_use_what_it_is_sent() {
 }
 
 #[test]
+fn a_proof_for_another_address_does_not_spoil_a_login() {
+    let Some(_site) = Site::start(Setup::Roles, &[]) else { return };
+    relay("127.0.0.1:3181", 2181);
+    relay("127.0.0.1:9080", 8080);
+    for command in ["--servers 127.0.0.1:3181 limit list", "--admin 127.0.0.1:9080 session list"] {
+        oxkeeper(&format!("{command} --auth digest:ops:pw")).unwrap();
+    }
+    assert!(oxkeeper("--admin 127.0.0.1:9080 session list --auth digest:alice:pw").is_err());
+    assert!(oxkeeper("--servers 127.0.0.1:3181 user list --auth digest:alice:pw").is_err());
+}
+
+#[test]
 fn another_machine_is_not_told_where_the_token_is() {
     let Some(_site) = Site::start(Setup::OpenRoot, &[]) else { return };
     for (place, is_told) in [(Place::Local, true), (Place::Remote, false)] {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ops::subtree::path::is_within;
 use proto::{CreateKind, ErrorCode, SessionId, Txn, TxnHeader, TxnRecord, Writer, Zxid, path};
 
-use super::{Deletion, Opening, PAUSE_MAX_MS};
+use super::{Deletion, PAUSE_MAX_MS};
 
 /// A delete this soon after the start of the history may continue an older one.
 const START_DISTANCE_MAX_MS: i64 = 1000;
@@ -22,8 +22,6 @@ pub(super) struct Finder<'a> {
     sessions: HashSet<SessionId>,
     /// Those of them that were opened after `start`.
     opened: HashSet<SessionId>,
-    /// The closed sessions that were opened before it.
-    older: HashSet<SessionId>,
     ephemerals: Ephemerals,
     open: BTreeMap<SessionId, Series>,
     ended: Vec<Series>,
@@ -59,7 +57,6 @@ impl<'a> Finder<'a> {
             position: start,
             sessions: HashSet::new(),
             opened: HashSet::new(),
-            older: HashSet::new(),
             ephemerals: Ephemerals::default(),
             open: BTreeMap::new(),
             ended: Vec::new(),
@@ -76,7 +73,7 @@ impl<'a> Finder<'a> {
     pub fn memory_bytes(&self) -> usize {
         self.series_bytes
             + self.ephemerals.bytes
-            + (self.sessions.len() + self.opened.len() + self.older.len()) * ENTRY_BYTES
+            + (self.sessions.len() + self.opened.len()) * ENTRY_BYTES
     }
 
     pub fn observe(&mut self, record: &TxnRecord) {
@@ -90,9 +87,7 @@ impl<'a> Finder<'a> {
         match txn {
             Txn::CreateSession { .. } => drop(self.opened.insert(session)),
             Txn::CloseSession { .. } => {
-                if !self.opened.remove(&session) {
-                    self.older.insert(session);
-                }
+                self.opened.remove(&session);
                 self.end(session);
                 self.ephemerals.remove_all_of(session);
             }
@@ -118,9 +113,6 @@ impl<'a> Finder<'a> {
         let mut deletions: Vec<Deletion> = Vec::new();
         let mut failed: Option<usize> = None;
         for Series { mut deletion, has_failed, .. } in self.ended {
-            if self.older.contains(&deletion.sessions[0]) {
-                deletion.opening = Opening::Older;
-            }
             let is_retry = |at: &mut usize| {
                 let attempt = &deletions[*at];
                 (deletion.is_complete || deletion.is_bulk || has_failed)
@@ -239,7 +231,7 @@ impl<'a> Finder<'a> {
             is_complete: false,
             is_bulk: false,
             is_unfinished: false,
-            opening: if self.opened.contains(&session) { Opening::Seen } else { Opening::Unknown },
+            has_opening: self.opened.contains(&session),
             may_begin_earlier: self.start.counter() > 0
                 && is_near_start
                 && !self.sessions.contains(&session),

@@ -45,20 +45,10 @@ pub struct Deletion {
     is_bulk: bool,
     /// Whether it looks like a recursive delete that has not reached its top.
     is_unfinished: bool,
-    /// Of its first session.
-    pub(crate) opening: Opening,
+    /// Whether the searched history has the opening of its first session, and so all its deletes.
+    pub(crate) has_opening: bool,
     /// Whether its beginning may be older than the history.
     pub may_begin_earlier: bool,
-}
-
-/// Whether the searched history has the opening of a session, and so all its deletes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Opening {
-    Seen,
-    /// The history has only its end.
-    Older,
-    /// The history has neither, as for a local session.
-    Unknown,
 }
 
 /// Picks the deletion that a search is for.
@@ -132,15 +122,7 @@ pub(crate) fn merged(deletions: Vec<Deletion>, session: SessionId) -> Vec<Deleti
     let (own, mut all): (Vec<_>, Vec<_>) =
         deletions.into_iter().partition(|deletion| deletion.sessions.contains(&session));
     let whole = own.into_iter().reduce(finder::continued);
-    all.extend(whole.map(|whole| Deletion {
-        sessions: vec![session],
-        may_begin_earlier: match whole.opening {
-            Opening::Seen => false,
-            Opening::Older => true,
-            Opening::Unknown => whole.may_begin_earlier,
-        },
-        ..whole
-    }));
+    all.extend(whole.map(|whole| Deletion { sessions: vec![session], ..whole }));
     all.sort_by_key(|deletion| deletion.last);
     all
 }

@@ -123,11 +123,9 @@ fn otherwise_the_user_picks() {
 }
 
 #[test]
-fn the_deletes_of_a_session_may_be_incomplete_if_it_is_older_than_the_history() {
-    for (script, may_begin_earlier) in
-        [("o -/a/b 99s -/a/c x", false), ("-/a/b 99s -/a/c x", true), ("-/a/b 99s -/a/c", false)]
-    {
+fn all_deletes_of_a_session_merge_and_know_whether_its_opening_was_seen() {
+    for (script, has_opening) in [("o -/a/b 99s -/a/c x", true), ("-/a/b 99s -/a/c", false)] {
         let [whole] = &merged(check(script), SessionId(1))[..] else { panic!("{script}") };
-        assert_eq!((whole.nodes, whole.may_begin_earlier), (2, may_begin_earlier), "{script}");
+        assert_eq!((whole.nodes, whole.has_opening), (2, has_opening), "{script}");
     }
 }

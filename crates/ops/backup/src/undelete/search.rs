@@ -4,7 +4,7 @@ use ops::Moment;
 use proto::{SessionId, Zxid};
 use serde_json::Value;
 
-use crate::deletion::{self, Choice, Deletion, Opening};
+use crate::deletion::{self, Choice, Deletion};
 use crate::error::{Result, refuse};
 use crate::observer::Observer;
 use crate::replay::{State, rebuild};
@@ -78,7 +78,7 @@ impl<'a> Search<'a> {
             Undo::Deletion(id) => self.find(&span, Some(&|all| with_id(all, id)))?,
             Undo::Session(id) => {
                 let whole: deletion::Wanted<'_> =
-                    &|all| first_of_session(all, id).filter(|first| first.opening == Opening::Seen);
+                    &|all| first_of_session(all, id).filter(|first| first.has_opening);
                 deletion::merged(self.find(&span, Some(whole))?, id)
             }
             Undo::ByRule => self.find(&span, Some(&deletion::last_of_path))?,
@@ -108,7 +108,10 @@ impl<'a> Search<'a> {
             return Ok(Selection::Several(deletions));
         };
         let state = self.state_at(&span, chosen.before)?;
-        let origin = describe(origin(&state, path), chosen, &deletions);
+        let mut origin = describe(origin(&state, path), chosen, &deletions);
+        if let Undo::Session(id) = undo {
+            describe_session(&mut origin, chosen, state.sessions.contains_key(&id));
+        }
         let Deleted { subtree, has_emptied } =
             write_back::collect_deleted(source, state, chosen, path)?;
         if matches!(choice, Choice::IfEmptied(_)) && !has_emptied {
@@ -144,6 +147,19 @@ fn with_id(deletions: &[Deletion], id: Zxid) -> Option<&Deletion> {
 
 fn first_of_session(deletions: &[Deletion], id: SessionId) -> Option<&Deletion> {
     deletions.iter().find(|deletion| deletion.sessions.contains(&id))
+}
+
+/// Only a session that was opened within the history is known to have deleted nothing before it.
+fn describe_session(origin: &mut Origin, chosen: &Deletion, is_global: bool) {
+    const UNKNOWN: &str = "the session may have deleted more before this server's oldest snapshot";
+    if chosen.has_opening {
+        origin.shortfall = None;
+    } else if is_global {
+        origin.shortfall =
+            Some(format!("{UNKNOWN}; another server or a backup may have all of it"));
+    } else {
+        origin.text += &format!("\nThe opening of a local session is not logged, so {UNKNOWN}.");
+    }
 }
 
 fn describe(mut origin: Origin, chosen: &Deletion, all: &[Deletion]) -> Origin {

@@ -167,7 +167,13 @@ impl<'a> Overwrites<'a> {
             pipeline.push(at, 0, self.client.set_acl(&entry.path, acl, Some(node.aversion)));
         }
         self.receive(&mut pipeline).await;
-        self.nodes.into_iter().map(|(_, _, outcome)| outcome).collect()
+        let explained = |(_, node, outcome): (_, Existing, Result<(), Error>)| match outcome {
+            Err(error) if node.has_interim_acl && !is_refusal(&error) => Err(error.because(
+                "it may have its new value, so its old readers stay locked out; import again",
+            )),
+            outcome => outcome,
+        };
+        self.nodes.into_iter().map(explained).collect()
     }
 
     async fn receive(&mut self, pipeline: &mut Pipeline<usize>) {
@@ -180,5 +186,5 @@ impl<'a> Overwrites<'a> {
 
 /// Whether a write has certainly not taken effect. After a lost connection it may have.
 fn is_refusal(error: &Error) -> bool {
-    matches!(error.code(), ErrorCode::NoAuth | ErrorCode::QuotaExceeded)
+    matches!(error.code(), ErrorCode::NoAuth | ErrorCode::QuotaExceeded | ErrorCode::ThrottledOp)
 }

@@ -106,12 +106,16 @@ impl Access {
 
     fn check_token(&mut self, caller: &Caller, headers: &HeaderMap) -> Result<(), Refusal> {
         let Some(shown) = headers.get(token::HEADER) else { return Ok(()) };
+        let has_login = headers.contains_key(axum::http::header::AUTHORIZATION)
+            || self.ids.iter().any(|id| id.scheme() != "ip");
         match self.server.check_token(shown.to_str().unwrap_or_default(), caller.own) {
             token::Verdict::Right => {
                 self.add_ids(&[token_id()]);
                 Ok(())
             }
             token::Verdict::Outdated => Err(Refusal::OutdatedProof),
+            // Behind a proxy, a command's proof is for another address. Its login may still count.
+            token::Verdict::Wrong if has_login => Ok(()),
             token::Verdict::Wrong => Err(Refusal::Credentials(CredentialsError::WrongToken)),
         }
     }
