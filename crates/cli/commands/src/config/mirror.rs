@@ -16,7 +16,7 @@ use super::directory::{Entries, Entry};
 use crate::retry::Retry;
 
 /// How many nodes are read in one pipelined batch.
-const BATCH: usize = 64;
+const BATCH: usize = 1024;
 /// How long writes may keep the copy from being consistent before the caller hears of it.
 const SETTLE_MAX: Duration = Duration::from_secs(30);
 /// Servers send no event for a new ACL or grant, so these are read again: this often, and for
