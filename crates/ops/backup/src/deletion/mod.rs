@@ -45,7 +45,8 @@ pub struct Deletion {
     is_bulk: bool,
     /// Whether it looks like a recursive delete that has not reached its top.
     is_unfinished: bool,
-    /// Whether the searched history has the opening of its first session, and so all its deletes.
+    /// Whether the searched history has the opening of its first session. For a local session, that is
+    /// its upgrade to a global one.
     pub(crate) has_opening: bool,
     /// Whether its beginning may be older than the history.
     pub may_begin_earlier: bool,

@@ -158,7 +158,8 @@ fn describe_session(origin: &mut Origin, chosen: &Deletion, is_global: bool) {
         origin.shortfall =
             Some(format!("{UNKNOWN}; another server or a backup may have all of it"));
     } else {
-        origin.text += &format!("\nThe opening of a local session is not logged, so {UNKNOWN}.");
+        let remark = format!("The opening of a local session is not logged, so {UNKNOWN}.\n");
+        origin.text.insert_str(0, &remark);
     }
 }
 

@@ -169,7 +169,8 @@ impl<'a> Overwrites<'a> {
         self.receive(&mut pipeline).await;
         let explained = |(_, node, outcome): (_, Existing, Result<(), Error>)| match outcome {
             Err(error) if node.has_interim_acl && !is_refusal(&error) => Err(error.because(
-                "it may have its new value, so its old readers stay locked out; import again",
+                "it may have its new value, so its old readers stay locked out. Check that the \
+                 value fits into jute.maxbuffer, and import again",
             )),
             outcome => outcome,
         };

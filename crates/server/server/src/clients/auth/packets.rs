@@ -81,7 +81,14 @@ impl RequestHandler<'_> {
             token::Verdict::Right => Outcome::Accepted(vec![token_id()]),
             token::Verdict::Outdated => Outcome::Dropped,
             // Behind a proxy, a command's proof is for another address. Its login may still count.
-            token::Verdict::Wrong => Outcome::Accepted(Vec::new()),
+            token::Verdict::Wrong => {
+                warn!(
+                    "The token from {} does not count: it is wrong, or its proof was made for another \
+                     address. Through a proxy or a port mapping, log in with --auth",
+                    net::java_address(conn.address)
+                );
+                Outcome::Accepted(Vec::new())
+            }
         }
     }
 
