@@ -58,6 +58,8 @@ const BEFORE: &[(&str, &str)] = &[
     ("user add alice", "for it in app kafka backup; do oxkeeper role grant $it --capability observe; done"),
     ("/app", "oxkeeper rm -rf /app; oxkeeper create -p /app/config v0"),
     ("create -p /app/config", "oxkeeper rm /app/config"),
+    ("oxkeeper edit", "export VISUAL='sed -i s/v0/v1/'"),
+    ("txn change.txt", "echo 'create /changed' > change.txt"),
     ("/app/secret", "oxkeeper create /app/secret s --auth digest:user:password --acl auth::cdrwa"),
     (" 0x", r#"created() { oxkeeper stat $1 | sed -n 's/^czxid: //p'; }"#),
     ("--at 0x", "oxkeeper backup --to backup/zk"),

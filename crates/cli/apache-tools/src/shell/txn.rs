@@ -19,6 +19,7 @@ Lines, as in `oxkeeper cli`; # begins a comment:
   delete [-v VERSION] PATH
 
 Examples:
+  oxkeeper txn change.txt
   printf 'check /app\\ncreate /app/lease me\\n' | oxkeeper txn")]
 pub struct Txn {
     /// The script; - is standard input

@@ -21,7 +21,7 @@ It runs $VISUAL or $EDITOR, and writes the text unless the node has changed mean
 cannot be written, its file is kept and named.
 
 Examples:
-  EDITOR='sed -i s/v1/v2/' oxkeeper edit /app/config")]
+  oxkeeper edit /app/config")]
 pub struct Args {
     /// The node
     #[arg(value_parser = znode_path)]
