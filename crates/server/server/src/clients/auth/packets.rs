@@ -75,18 +75,21 @@ impl RequestHandler<'_> {
 
     /// Checks a proof of the server's token. After an outdated one the client is to connect again,
     /// which it would not do after AUTHFAILED.
-    fn check_token(&self, conn: &Conn, proof: &[u8]) -> Outcome {
+    fn check_token(&mut self, conn: &Conn, proof: &[u8]) -> Outcome {
         let Ok(own) = conn.socket.local_addr() else { return Outcome::Dropped };
         match self.shared.token.token.check(&String::from_utf8_lossy(proof), own) {
             token::Verdict::Right => Outcome::Accepted(vec![token_id()]),
             token::Verdict::Outdated => Outcome::Dropped,
             // Behind a proxy, a command's proof is for another address. Its login may still count.
             token::Verdict::Wrong => {
-                warn!(
-                    "The token from {} does not count: it is wrong, or its proof was made for another \
-                     address. Through a proxy or a port mapping, log in with --auth",
-                    net::java_address(conn.address)
-                );
+                if self.clients.refusal_log.should_log("token", "proof") {
+                    warn!(
+                        "The token from {} does not count: it is wrong, or its proof was made for \
+                         another address. Through a proxy or a port mapping, log in with --auth. \
+                         Logged at most once a minute",
+                        net::java_address(conn.address)
+                    );
+                }
                 Outcome::Accepted(Vec::new())
             }
         }
