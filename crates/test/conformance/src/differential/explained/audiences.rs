@@ -200,13 +200,6 @@ const ENSEMBLES: &[Entry] = &[
          `ZkDatabaseCorruptionTest.testCorruption` is excluded for this.",
     ),
     (
-        "Another ensemble's data is replaced",
-        "A member whose ensemble id differs from that of a quorum moves its files to \
-         `version-2/set-aside`, takes the leader's data and joins. Java has no such id: with a \
-         later epoch, that server stays out or wins the election. Apache's \
-         `QuorumZxidSyncTest.testBehindLeader` is excluded for this.",
-    ),
-    (
         "An empty server does not vote for a lagging one",
         "Once it has met a server with data, it abstains unless all voters are present. \
          `oxkeeper.emptyServerVotes=true` restores Java's behaviour.",
