@@ -13,7 +13,6 @@ use std::thread::{self, JoinHandle};
 use admin_types::token::Token;
 use config::Config;
 use mio::Poll;
-use peer::Input;
 use peer::auth::Rules;
 use storage::DirsLock;
 use storage::vfs::{OsVfs, Vfs};
@@ -141,7 +140,6 @@ impl Server {
                 return Err(error);
             }
         };
-        core.post(Input::SnapshotWanted);
         // A start that has refused its data leaves the directory as it was.
         background::spawn_event_writer(event_file.clone())?;
         background::spawn_purge(&shared, &core, files)?;

@@ -158,6 +158,8 @@ impl PipelineBuilder {
         let quorum = links.clone().map(|links| links as Arc<dyn QuorumSink>);
         let outputs = Outputs::new(inbox.clone(), snapshots, self.clients.clone(), quorum);
         core.open(Core::new(peer, shared.clone(), outputs));
+        // Before any request, so that the snapshot of the start does not split the first log.
+        core.run(0, Input::SnapshotWanted);
         let log =
             LogThread::new(shared.clone(), inbox, disk, core.clone(), member, failures.clone());
         let log_thread = spawn("log", guarded("log", failures, move || log.run()))?;
