@@ -12,6 +12,7 @@ mod digest_algorithm;
 mod encode;
 mod ephemeral;
 mod error;
+pub mod guard;
 mod ids;
 pub mod jute;
 mod multi;

@@ -29,6 +29,11 @@ pub struct Stat {
 }
 
 impl Stat {
+    /// The number of the next sequential child, modulo 2^31. `cversion` also counts deletions.
+    pub fn sequence_counter(&self) -> i32 {
+        (self.cversion.wrapping_add(self.num_children).cast_unsigned() / 2).cast_signed()
+    }
+
     /// Appends the record.
     pub fn encode(&self, out: &mut Vec<u8>) {
         out.put_i64(self.czxid.0);

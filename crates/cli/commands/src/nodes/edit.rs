@@ -8,7 +8,7 @@ use std::{env, fs, io};
 use client::{Client, ErrorCode, Stat};
 use command_line::{Failure, Outcome, Output, TargetArgs, exit_code, read_value, znode_path};
 use ops::subtree::path::name;
-use ops::subtree::stat_json;
+use ops::subtree::{Seen, stat_json};
 use serde_json::json;
 
 use super::write::explain_write;
@@ -131,12 +131,8 @@ async fn write(client: &Client, path: &str, value: &[u8], read: &Stat) -> Result
         exit_code: Some(exit_code::VERSION_CONFLICT),
         ..Failure::new(format!("nothing was changed: another client has changed {path} meanwhile"))
     };
-    // A node that was deleted and created again can have the same version.
-    catch_up(client, path).await?;
-    if client.exists(path).await?.is_none_or(|now| now.mzxid != read.mzxid) {
-        return Err(conflict());
-    }
-    client.set(path, value, Some(read.version)).await.map_err(|error| match error.code() {
+    let seen = Seen::new(path.to_owned(), read);
+    seen.set(client, Some(value)).await.map_err(|error| match error.code() {
         ErrorCode::BadVersion | ErrorCode::NoNode => conflict(),
         _ => explain_write(error, path, value.len(), ""),
     })

@@ -6,7 +6,7 @@ use command_line::prompt::confirm;
 use command_line::{Failure, Outcome, Output, Progress, Target, TargetArgs, exit_code, znode_path};
 use ops::access::coverage::Coverage;
 use ops::counted;
-use ops::subtree::copy::{Action, Source, Writer};
+use ops::subtree::copy::{Action, Checks, Source, Writer};
 use ops::subtree::path::{OWN_NODES, is_within};
 use ops::subtree::{is_masked, sequence};
 use recipes::Parents;
@@ -62,7 +62,7 @@ struct Job {
     /// Check and count, and change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask if the nodes leave a role's protection, or if their kinds are unknown
+    /// Do not ask if the nodes leave a role's protection, or if the server is Apache ZooKeeper
     #[arg(long, short)]
     yes: bool,
     /// Accepted as in Unix; descendants are always included
@@ -141,14 +141,25 @@ impl Job {
             Source::read(from.client, &self.path, &self.to, except, move || progress.add(1)).await;
         let mut source = source.map_err(|error| explain(error, &self.path, ""))?;
         self.check(action, &source)?;
-        let risks = self.risks(&mut source, from, to).await?;
+        let mut risks = self.risks(&mut source, from, to).await?;
+        let moving = match action {
+            Action::Copy => None,
+            Action::Move => Some(Checks::offered(from.client, &self.path).await?),
+        };
+        if moving == Some(Checks::Counters) {
+            risks.push(format!(
+                "the leader of {} cannot refuse a move because an ACL has changed, so no other \
+                 client may change an ACL in {} meanwhile",
+                from.port.servers, self.path
+            ));
+        }
         if self.yes || self.dry_run {
             risks.iter().for_each(|risk| output.note(risk));
         } else if !risks.is_empty() {
             confirm(&risks.join("; ")).await?;
         }
         if !self.dry_run {
-            self.write(action, &source, to).await?;
+            self.write(moving, &source, to).await?;
         }
         let verb = match (action, self.dry_run) {
             (Action::Copy, false) => "Copied",
@@ -239,10 +250,15 @@ impl Job {
         Ok(risks)
     }
 
-    async fn write(&self, action: Action, source: &Source, to: Server<'_>) -> Result<(), Failure> {
+    async fn write(
+        &self,
+        moving: Option<Checks>,
+        source: &Source,
+        to: Server<'_>,
+    ) -> Result<(), Failure> {
         let max_bytes =
             REQUEST_MAX_BYTES * OPERATION_BYTES / (OPERATION_BYTES + to.port.chroot().len());
-        let mut writer = Writer::new(to.client, &source.nodes, action, max_bytes, READS_IN_FLIGHT);
+        let mut writer = Writer::new(to.client, &source.nodes, moving, max_bytes, READS_IN_FLIGHT);
         let mut progress = Progress::on_terminal("nodes created or deleted");
         writer.on_commit = Box::new(move |count| progress.add(count));
         report_interruption(to.output, &writer.state(true))?;

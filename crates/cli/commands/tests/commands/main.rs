@@ -3,6 +3,7 @@
 
 mod changes;
 mod config;
+mod last_moment;
 mod limit;
 mod lock;
 mod nodes;

@@ -144,7 +144,7 @@ impl Prep<'_> {
         Ok(Some(node))
     }
 
-    fn client_stat(&self, node: &NodeState) -> Stat {
+    pub(crate) fn client_stat(&self, node: &NodeState) -> Stat {
         let is_ephemeral = self.is_session_ephemeral(node) == Ok(true);
         node.stat.for_clients(is_ephemeral, node.data_len, node.child_count as usize)
     }

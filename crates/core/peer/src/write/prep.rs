@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use membership::change;
 use proto::clickhouse::Dialect;
+use proto::guard::{self, Guard};
 use proto::path::{is_special, is_valid, name, parent};
 use proto::{
     AclList, CreateKind, CreateMode, CreateRequest, CreateTxn, Data, EphemeralType, ErrorCode, Id,
@@ -340,11 +341,27 @@ impl Prep<'_> {
     ) -> Result<Txn, ErrorCode> {
         self.check_session(false)?;
         let path = valid(path)?;
+        if expected == guard::VERSION
+            && let Some((path, guard)) = Guard::parse(path)
+        {
+            return self.check_guard(path, guard);
+        }
         self.check_not_virtual(path)?;
         let node = self.state(path)?;
         self.rules.check(path, &node.acl, perms::READ, self.ids)?;
         let version = next_version(node.stat.version, expected)?;
         Ok(Txn::Check { path: path.into(), version })
+    }
+
+    fn check_guard(&self, path: &str, guard: Guard) -> Result<Txn, ErrorCode> {
+        if let Ok(node) = self.state(path) {
+            // Either permission shows the stat, through getACL.
+            self.rules.check(path, &node.acl, perms::READ | perms::ADMIN, self.ids)?;
+            if !guard.admits(&self.client_stat(&node)) {
+                return Err(ErrorCode::BadVersion);
+            }
+        }
+        Ok(clickhouse::no_change())
     }
 
     /// Prepares all parts of a multi or none. Once a part has failed, the others are not looked at.

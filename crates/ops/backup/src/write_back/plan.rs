@@ -213,7 +213,7 @@ impl<'a> Plan<'a> {
                 } else {
                     Action::Keep
                 };
-                (action, subtree::sequence::counter(&stat).cast_unsigned())
+                (action, stat.sequence_counter().cast_unsigned())
             }
         };
         self.actions[index] = action;

@@ -2,8 +2,8 @@
 
 use client::{Client, Error, ErrorCode, Op};
 
+use super::guards::{self, GUARD_BYTES, Seen, are_guards_known, at_guarded_node};
 use super::pipeline::Pipeline;
-use super::removable::Seen;
 
 /// Well below the default of `jute.maxbuffer`.
 const TRANSACTION_BYTES: usize = 128 << 10;
@@ -13,12 +13,31 @@ const TRANSACTIONS_IN_FLIGHT: usize = 10;
 /// How many nodes are compared with the plan at once, just before they are deleted.
 const COMPARED_MAX: usize = 2048;
 
-/// A path, and the version that the node must have.
-type Target<'a> = (&'a str, Option<i32>);
+/// A node to delete, and what it must still be.
+struct Target<'a> {
+    path: &'a str,
+    version: Option<i32>,
+    guard_path: Option<String>,
+}
+
+impl Target<'_> {
+    fn operations(&self) -> impl Iterator<Item = Op<'_>> {
+        let delete = Op::Delete { path: self.path, version: self.version };
+        self.guard_path.as_deref().map(guards::check).into_iter().chain([delete])
+    }
+
+    fn bytes(&self, chroot_len: usize) -> usize {
+        let path_bytes = chroot_len + self.path.len();
+        let guard_bytes = if self.guard_path.is_some() { GUARD_BYTES + path_bytes } else { 0 };
+        PART_BYTES + path_bytes + guard_bytes
+    }
+}
 
 /// A deletion of many nodes, and how far it has come.
 pub struct Deletion {
     client: Client,
+    /// `None` until the leader has been asked.
+    are_guards_known: Option<bool>,
     /// The most nodes in one transaction; with 0 each has a plain request of its own.
     pub batch_nodes: usize,
     /// The most bytes in one transaction.
@@ -37,6 +56,7 @@ impl Deletion {
     pub fn new(client: &Client) -> Self {
         Deletion {
             client: client.clone(),
+            are_guards_known: None,
             batch_nodes: usize::MAX,
             batch_bytes: TRANSACTION_BYTES,
             chroot_len: 0,
@@ -49,20 +69,30 @@ impl Deletion {
     /// Deletes the nodes in this order. It accepts that others delete some of them meanwhile. If one
     /// has got a child, the others are still deleted, and the result is NOTEMPTY.
     pub async fn delete(&mut self, paths: &[String]) -> Result<(), Error> {
-        let targets = Vec::from_iter(paths.iter().map(|path| (path.as_str(), None)));
+        let targets = paths.iter().map(|path| Target { path, version: None, guard_path: None });
+        let targets = Vec::from_iter(targets);
         self.run(&targets).await?.map_or(Ok(()), Err)
     }
 
-    /// Deletes those of the nodes, in this order, that are still as they were seen.
+    /// Deletes those of the nodes, in this order, that are still as they were seen. They are
+    /// compared first, so that few transactions fail, and because not every leader knows guards.
     pub async fn delete_unchanged(&mut self, nodes: &[Seen]) -> Result<(), Error> {
         for some in nodes.chunks(COMPARED_MAX) {
             let stats = Vec::from_iter(some.iter().map(|node| self.client.exists(&node.path)));
+            if self.are_guards_known.is_none() {
+                self.are_guards_known = Some(are_guards_known(&self.client, &some[0].path).await?);
+            }
+            let is_guarded = self.are_guards_known == Some(true);
             let mut targets = Vec::new();
             for (node, stat) in some.iter().zip(stats) {
                 match stat.await? {
                     None => self.count(1),
                     Some(stat) if stat.mzxid != node.mzxid => self.spared += 1,
-                    Some(_) => targets.push((node.path.as_str(), Some(node.version))),
+                    Some(_) => targets.push(Target {
+                        path: &node.path,
+                        version: Some(node.version),
+                        guard_path: is_guarded.then(|| node.guard_path()),
+                    }),
                 }
             }
             self.run(&targets).await?;
@@ -74,11 +104,11 @@ impl Deletion {
     async fn run(&mut self, targets: &[Target<'_>]) -> Result<Option<Error>, Error> {
         let mut conflict = None;
         if self.batch_nodes == 0 {
-            self.delete_singly(targets, &mut conflict).await?;
+            self.delete_singly(&Vec::from_iter(targets), &mut conflict).await?;
             return Ok(conflict);
         }
-        let longest = targets.iter().map(|(path, _)| path.len()).max().unwrap_or(0);
-        let fitting = self.batch_bytes / (longest + self.chroot_len + PART_BYTES);
+        let largest = targets.iter().map(|target| target.bytes(self.chroot_len)).max();
+        let fitting = self.batch_bytes / largest.unwrap_or(1);
         let mut batches = targets.chunks(fitting.clamp(1, self.batch_nodes));
         let mut pipeline = Pipeline::with_window(TRANSACTIONS_IN_FLIGHT);
         let mut failed = Vec::new();
@@ -88,14 +118,15 @@ impl Deletion {
                 && !pipeline.is_full()
                 && let Some(batch) = batches.next()
             {
-                pipeline.push(batch, 0, self.client.multi(&operations(batch)));
+                let operations = Vec::from_iter(batch.iter().flat_map(Target::operations));
+                pipeline.push(batch, 0, self.client.multi(&operations));
             }
             match pipeline.next().await {
                 Some((batch, Ok(()))) => self.count(batch.len()),
                 // The later ones may fail only because they hold the parents of the first.
                 Some((batch, Err(error))) => {
-                    failed.extend_from_slice(batch);
-                    first_error.get_or_insert(error);
+                    failed.extend(batch);
+                    first_error.get_or_insert(at_guarded_node(error));
                 }
                 None => match first_error.take() {
                     None => return Ok(conflict),
@@ -110,7 +141,7 @@ impl Deletion {
 
     async fn delete_singly(
         &mut self,
-        targets: &[Target<'_>],
+        targets: &[&Target<'_>],
         conflict: &mut Option<Error>,
     ) -> Result<(), Error> {
         let mut targets = targets.iter();
@@ -121,24 +152,25 @@ impl Deletion {
         loop {
             while outcome.is_ok()
                 && !pipeline.is_full()
-                && let Some(&(path, version)) = targets.next()
+                && let Some(target) = targets.next()
             {
-                if self.batch_nodes == 0 {
-                    pipeline.push((), path.len(), self.client.delete(path, version));
+                let bytes = target.bytes(self.chroot_len);
+                if self.batch_nodes == 0 && target.guard_path.is_none() {
+                    pipeline.push((), bytes, self.client.delete(target.path, target.version));
                 } else {
                     // `undelete` would take a batch after plain deletes for another deletion.
-                    let reply = self.client.multi(&[Op::Delete { path, version }]);
-                    pipeline.push((), path.len(), reply);
+                    let reply = self.client.multi(&Vec::from_iter(target.operations()));
+                    pipeline.push((), bytes, reply);
                 }
             }
-            match pipeline.next().await {
-                None => return outcome,
-                Some(((), Err(error))) if !is_race(&error) => outcome = outcome.and(Err(error)),
-                Some(((), Err(error))) if error.code() != ErrorCode::NoNode => {
+            let Some(((), result)) = pipeline.next().await else { return outcome };
+            match result.map_err(at_guarded_node) {
+                Err(error) if !is_race(&error) => outcome = outcome.and(Err(error)),
+                Err(error) if error.code() != ErrorCode::NoNode => {
                     self.spared += 1;
                     conflict.get_or_insert(error);
                 }
-                Some(_) => self.count(1),
+                _ => self.count(1),
             }
         }
     }
@@ -147,10 +179,6 @@ impl Deletion {
         self.deleted += nodes;
         (self.on_deleted)(nodes as u64);
     }
-}
-
-fn operations<'a>(targets: &[Target<'a>]) -> Vec<Op<'a>> {
-    targets.iter().map(|&(path, version)| Op::Delete { path, version }).collect()
 }
 
 /// Whether another client's write has made a delete fail.

@@ -6,7 +6,6 @@ use serde_json::{Map, Value, json};
 
 use super::acl::{acl_word, is_masked, parse_acl};
 use super::json::{data_json, parse_data};
-use super::sequence;
 use super::walk::Visited;
 
 /// A node in an export: one JSON object a line, parents first, siblings sorted.
@@ -71,7 +70,7 @@ impl Record {
             data: content.data.bytes().map(<[u8]>::to_vec),
             acl: content.acl.entries().iter().map(acl_word).collect(),
             kind: Kind::of(node.stat.ephemeral_owner),
-            sequence: Some(sequence::counter(&node.stat))
+            sequence: Some(node.stat.sequence_counter())
                 .filter(|counter| *counter != node.stat.num_children),
             is_granted: false,
         }

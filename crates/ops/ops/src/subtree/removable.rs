@@ -1,17 +1,9 @@
 //! Picks the nodes of a walk that can be deleted without taking another node along.
 
-use client::{Stat, Zxid};
+use client::Stat;
 
+use super::guards::Seen;
 use super::path::is_within;
-
-/// A node as a walk has seen it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Seen {
-    pub path: String,
-    pub version: i32,
-    /// Unlike the version, this also tells a node from an earlier one of the same name.
-    pub mzxid: Zxid,
-}
 
 /// Collects the unwanted nodes whose descendants are all unwanted too.
 #[derive(Default)]
@@ -32,8 +24,7 @@ impl Removable {
         if stat.ephemeral_owner != 0 || path == "/" {
             return;
         }
-        let node = Seen { path, version: stat.version, mzxid: stat.mzxid };
-        self.open.push((node, stat.num_children));
+        self.open.push((Seen::new(path, stat), stat.num_children));
         while let Some((node, _)) = self.open.pop_if(|(_, children)| *children == 0) {
             if let Some((above, children)) = self.open.last_mut()
                 && super::path::parent(&node.path) == Some(&above.path)

@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 use std::fmt;
 
-use client::{Client, CreateMode, Error, ErrorCode, Op, OpResult, Pending, Stat};
+use client::{Client, CreateMode, Error, ErrorCode, Op, OpResult, Pending};
 
 use super::path::{is_within, join};
 use super::pipeline::Pipeline;
@@ -20,12 +20,6 @@ pub const PLACEHOLDER: &str = "oxkeeper-import-sequence";
 /// Well below the default of `jute.maxbuffer`.
 const TRANSACTION_BYTES: usize = 128 << 10;
 const IN_FLIGHT_BYTES: usize = 8 * TRANSACTION_BYTES;
-
-/// The number of the next sequential child, modulo 2^31. A stat's `cversion` counts creations and
-/// deletions.
-pub fn counter(stat: &Stat) -> i32 {
-    (stat.cversion.wrapping_add(stat.num_children).cast_unsigned() / 2).cast_signed()
-}
 
 /// Follows the records of an import and restores the counters of their nodes.
 pub(crate) struct Counters {
@@ -117,7 +111,7 @@ impl Counters {
                     continue;
                 }
             };
-            let mut missing = (parent.target() - i64::from(counter(&stat))).max(0);
+            let mut missing = (parent.target() - i64::from(stat.sequence_counter())).max(0);
             if missing > i64::from(self.limit) {
                 let reason = format!(
                     "that takes {missing} steps and the limit is {}. To do it anyway, import \

@@ -78,8 +78,7 @@ impl Lines {
             data: data.bytes().map(<[u8]>::to_vec),
             acl: words.unwrap_or_default(),
             kind: Kind::of(stat.ephemeral_owner),
-            sequence: Some(subtree::sequence::counter(stat))
-                .filter(|next| *next != stat.num_children),
+            sequence: Some(stat.sequence_counter()).filter(|next| *next != stat.num_children),
             is_granted: path == self.root && self.caller.access.coverage(path) != Coverage::None,
         }
     }

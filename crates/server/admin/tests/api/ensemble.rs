@@ -1,12 +1,14 @@
 //! The whole ensemble from the admin port of one member.
 
-use client::Reconfig;
+use client::{Client, ErrorCode, Reconfig};
+use ops::subtree::{Seen, are_guards_known};
 use serde_json::{Value, json};
 use testkit::ensemble::{Ensemble, EnsembleOptions};
 use testkit::java::{ServerKind, java_class_path, skip};
 use testkit::poll::wait_until_async;
 use testkit::process::free_port;
 
+use super::subtrees::move_beside_acl_changes;
 use super::{ALICE, Http, acl, column, connect, list, str_of};
 
 /// Only server 1 has an admin port, and the only four-letter word is `srvr`, as by default.
@@ -105,4 +107,40 @@ async fn what_a_java_member_does_not_tell_is_marked() {
         str_of(&http.get("/api/clients").await["servers"][2]["error"]).contains("no accounting")
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_leader_without_guards_loses_no_acl_of_a_move_and_no_replaced_node() {
+    if let Err(why) = java_class_path() {
+        return skip("a_leader_without_guards_loses_no_acl_of_a_move_and_no_replaced_node", &why);
+    }
+    let options = EnsembleOptions::voters([ServerKind::Ox, ServerKind::Ox, ServerKind::Java]);
+    let (mut ensemble, http) = start(options.founded_by(3).config("forceSync", "no"));
+    let client = connect(&ensemble.addr(1).to_string()).await;
+    assert!(!are_guards_known(&client, "/").await.unwrap());
+    move_beside_acl_changes(&http, &client).await;
+    write_only_what_was_seen(&client, "/under-java").await;
+
+    // A Java follower passes guards on to a leader that knows them.
+    ensemble.stop(3).unwrap();
+    ensemble.wait_for_leader().unwrap();
+    ensemble.start(3).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    let client = connect(&ensemble.addr(3).to_string()).await;
+    assert!(are_guards_known(&client, "/").await.unwrap());
+    write_only_what_was_seen(&client, "/through-java").await;
+}
+
+async fn write_only_what_was_seen(client: &Client, path: &str) {
+    let create = async || {
+        client.create(path, "").await.unwrap();
+        Seen::new(path.to_owned(), &client.get(path).await.unwrap().1)
+    };
+    let earlier = create().await;
+    earlier.delete(client).await.unwrap();
+    let later = create().await;
+    let conflict = client::Error::new(ErrorCode::BadVersion).at(path);
+    assert_eq!(earlier.set(client, Some(b"x")).await.unwrap_err(), conflict);
+    assert_eq!(earlier.delete(client).await.unwrap_err(), conflict);
+    assert_eq!(later.set(client, Some(b"x")).await.unwrap().version, 1);
 }

@@ -3,7 +3,7 @@
 use client::{Client, CreateMode, NewNode, Op};
 use serde_json::{Value, json};
 
-use super::{ALICE, Fixture, acl, create_all, private, str_of};
+use super::{ALICE, Fixture, Http, acl, create_all, private, str_of};
 
 async fn data(client: &Client, path: &str) -> Option<Vec<u8>> {
     client.get(path).await.ok()?.0.bytes().map(<[u8]>::to_vec)
@@ -144,11 +144,14 @@ async fn a_move_loses_no_concurrent_write() {
 #[tokio::test]
 async fn a_move_loses_no_concurrent_acl() {
     let fixture = Fixture::writable();
-    let (http, client) = (&fixture.http, fixture.client().await);
+    move_beside_acl_changes(&fixture.http, &fixture.client().await).await;
+}
+
+pub(super) async fn move_beside_acl_changes(http: &Http, client: &Client) {
     let tighter = acl(&["world:anyone:cdra"]);
     for round in 0..120 {
         let (from, to) = (format!("/from{round}"), format!("/to{round}"));
-        create_all(&client, [from.clone(), format!("{from}/z")]).await;
+        create_all(client, [from.clone(), format!("{from}/z")]).await;
         let set = async {
             // Each round meets the move at another point.
             for _ in 0..round / 3 {
@@ -172,18 +175,8 @@ async fn a_move_keeps_containers_and_ttls() {
     client.create("/a", CreateMode::Container).await.unwrap();
     client.create("/a/ttl", ttl).await.unwrap();
     http.ok("POST /api/move?path=/a&to=/b", "").await;
-    // Only the server's own files tell these kinds.
-    let mut server = fixture.server;
-    server.terminate(testkit::client::TIMEOUT).unwrap();
-    let files = server.folder().join("data/version-2");
-    let log = std::process::Command::new(testkit::java::ox_binary().unwrap())
-        .arg("txnlog")
-        .arg(files.join("log.1"))
-        .output()
-        .unwrap();
-    let log = String::from_utf8_lossy(&log.stdout);
-    let moved = log.lines().find(|line| line.contains("/b/ttl")).unwrap_or_default();
-    assert!(moved.contains("createContainer:") && moved.contains("createTTL:"), "{log}");
+    assert_eq!(data(&client, "/zookeeper/kind/b").await.unwrap(), b"container");
+    assert_eq!(data(&client, "/zookeeper/kind/b/ttl").await.unwrap(), b"ttl 3600000");
 }
 
 #[tokio::test]

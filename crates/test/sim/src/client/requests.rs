@@ -1,7 +1,8 @@
 //! Random client requests on a few contended nodes.
 
+use proto::guard::{self, Counters, Guard};
 use proto::jute::Put;
-use proto::{AclList, CreateMode, MultiHeader, OpCode};
+use proto::{AclList, CreateMode, MultiHeader, OpCode, Zxid};
 
 use super::WatchKind;
 use crate::rng::Rng;
@@ -79,6 +80,22 @@ fn delete(rng: &mut Rng) -> Vec<u8> {
     out
 }
 
+/// A check of a version, or a guard. Only the root keeps an mzxid that these clients know.
+fn check(rng: &mut Rng) -> Vec<u8> {
+    let path = any(rng);
+    let (path, version) = match version(rng) {
+        2 => (Guard::of_value(Zxid::ZERO).path(&path), guard::VERSION),
+        3 => {
+            let counters = Some(Counters { aversion: 0, sequence: rng.between(0, 6) as i32 });
+            (Guard { mzxid: Zxid::ZERO, counters }.path("/"), guard::VERSION)
+        }
+        version => (path, version),
+    };
+    let mut out = string(&path);
+    out.put_i32(version);
+    out
+}
+
 fn create(rng: &mut Rng, value: &str) -> ClientRequest {
     if rng.chance(150) {
         return short_lived(rng, value);
@@ -136,7 +153,7 @@ pub(super) fn multi_part(rng: &mut Rng, value: &str) -> (OpCode, Vec<u8>) {
     match rng.between(0, 3) {
         0 => (OpCode::SetData, set_data(rng, value)),
         1 => (OpCode::Delete, delete(rng)),
-        2 => (OpCode::Check, delete(rng)),
+        2 => (OpCode::Check, check(rng)),
         _ => {
             let request_spec = create(rng, value);
             (request_spec.op, request_spec.body)

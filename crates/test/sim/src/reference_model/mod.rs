@@ -7,10 +7,11 @@ mod clickhouse;
 
 use std::collections::BTreeMap;
 
+use proto::guard::{self, Guard};
 use proto::path::parent;
 use proto::{
     Acl, AclList, CreateKind, CreateMode, CreateRequest, CreateTxn, Data, EphemeralType, ErrorCode,
-    Id, MultiRequest, Request, SessionId, SubRequest, Txn, perms,
+    Id, MultiRequest, Request, SessionId, SubRequest, Txn, Zxid, perms,
 };
 use tree::DataTree;
 
@@ -52,6 +53,8 @@ struct Draft<'a> {
 
 #[derive(Clone)]
 struct Node {
+    /// `None` if this request has written the node.
+    mzxid: Option<Zxid>,
     version: i32,
     cversion: i32,
     aversion: i32,
@@ -68,6 +71,7 @@ impl Draft<'_> {
         let node = self.tree.node(self.tree.find(path).ok_or(ErrorCode::NoNode)?);
         let stat = node.persisted();
         Ok(Node {
+            mzxid: Some(stat.mzxid),
             version: stat.version,
             cversion: stat.cversion,
             aversion: stat.aversion,
@@ -121,8 +125,15 @@ impl Draft<'_> {
             }
         };
         let acl = create.acl.clone().ok_or(ErrorCode::InvalidAcl)?;
-        let node =
-            Node { version: 0, cversion: 0, aversion: 0, children: 0, owner, acl: acl.clone() };
+        let node = Node {
+            mzxid: None,
+            version: 0,
+            cversion: 0,
+            aversion: 0,
+            children: 0,
+            owner,
+            acl: acl.clone(),
+        };
         self.put(&path, Some(node));
         parent.children += 1;
         parent.cversion += 1;
@@ -151,7 +162,7 @@ impl Draft<'_> {
         let mut node = self.find(path)?;
         self.may(&node, perms::WRITE)?;
         let version = next(node.version, version)?;
-        node.version = version;
+        (node.mzxid, node.version) = (None, version);
         self.put(path, Some(node));
         Ok(Txn::SetData { path: path.into(), data, version })
     }
@@ -175,6 +186,20 @@ impl Draft<'_> {
         let node = self.find(path)?;
         self.may(&node, perms::READ)?;
         Ok(Txn::Check { path: path.into(), version: next(node.version, version)? })
+    }
+
+    fn guard(&self, guard_path: &str) -> Result<Txn, ErrorCode> {
+        let (path, guard) = Guard::parse(guard_path).expect("clients here write sound guards");
+        if let Ok(node) = self.find(path) {
+            self.may(&node, perms::READ | perms::ADMIN)?;
+            let has_counters = guard
+                .counters
+                .is_none_or(|it| it.aversion == node.aversion && it.sequence == node.cversion);
+            if node.mzxid != Some(guard.mzxid) || !has_counters {
+                return Err(ErrorCode::BadVersion);
+            }
+        }
+        Ok(clickhouse::no_change())
     }
 
     /// The parts up to the first that fails, and an error for each one after it.
@@ -204,6 +229,7 @@ impl Draft<'_> {
             SubRequest::SetData { path, data, version } => {
                 self.set_data(text(path), Data::from(*data), *version)?
             }
+            SubRequest::Check { path, version: guard::VERSION } => self.guard(text(path))?,
             SubRequest::Check { path, version } => self.check(text(path), *version)?,
             SubRequest::ClickHouse(operation) => return self.clickhouse(operation),
             other => unreachable!("no client here asks for {other:?}"),

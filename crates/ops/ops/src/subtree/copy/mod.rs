@@ -7,6 +7,7 @@ mod writer;
 
 pub use node::{Node, Nodes};
 pub use source::Source;
+pub use transaction::Checks;
 pub use writer::Writer;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use client::{AclList, Stat};
 use proto::EphemeralType;
 
 use crate::subtree::path::{join, parent};
-use crate::subtree::sequence::{self, PLACEHOLDER};
+use crate::subtree::sequence::PLACEHOLDER;
 
 pub struct Node {
     pub source: String,
@@ -34,7 +34,7 @@ impl Nodes {
             list[at].steps = list[at].steps.saturating_sub(1);
         }
         self.ancestors.push(list.len());
-        list.push(Node { steps: sequence::counter(&node.stat).unsigned_abs() as usize, ..node });
+        list.push(Node { steps: node.stat.sequence_counter().unsigned_abs() as usize, ..node });
     }
 }
 

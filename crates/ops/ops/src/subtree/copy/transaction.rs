@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use client::{Acl, CreateMode, NewNode, Op};
+use client::{Acl, Client, CreateMode, Error, NewNode, Op};
 use proto::EphemeralType;
+use proto::guard::Guard;
 
 use super::node::Node;
 use crate::subtree::path::join;
-use crate::subtree::sequence;
+use crate::subtree::{guards, sequence};
 
 /// What an operation has besides its path, data and ACL, in a request and in the log.
 const OP_BYTES: usize = 48;
@@ -24,7 +25,26 @@ pub(super) enum Part<'a> {
         prefix: String,
         expected: String,
     },
+    /// Fails with BADVERSION if the node that this path guards has changed.
+    Guard(String),
     Delete(&'a Node),
+}
+
+/// How the transactions of a move notice that a node has changed since it was read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Checks {
+    /// By a guard for each node.
+    Guards,
+    /// By versions and the counters of the parents, which do not show a new ACL.
+    Counters,
+}
+
+impl Checks {
+    /// The best that the leader knows. `path` is any node.
+    pub async fn offered(client: &Client, path: &str) -> Result<Self, Error> {
+        let are_known = guards::are_guards_known(client, path).await?;
+        Ok(if are_known { Checks::Guards } else { Checks::Counters })
+    }
 }
 
 impl<'a> Part<'a> {
@@ -58,6 +78,10 @@ impl<'a> Part<'a> {
         Part::CheckCounter { expected: format!("{prefix}{counter:010}"), prefix }
     }
 
+    pub fn guard(node: &Node) -> Self {
+        Part::Guard(Guard::of_whole(&node.stat).path(&node.source))
+    }
+
     pub fn bytes(&self) -> usize {
         match self {
             Part::Create(node) => {
@@ -69,6 +93,7 @@ impl<'a> Part<'a> {
             Part::Advance(path) | Part::CheckCounter { expected: path, .. } => {
                 2 * (OP_BYTES + path.len())
             }
+            Part::Guard(path) => OP_BYTES + path.len(),
             Part::Delete(node) => OP_BYTES + node.source.len(),
         }
     }
@@ -93,6 +118,7 @@ impl<'a> Part<'a> {
                 Op::Create { path: prefix, node: CreateMode::PersistentSequential.into() },
                 Op::Delete { path: expected, version: None },
             ],
+            Part::Guard(path) => vec![guards::check(path)],
             Part::Delete(node) => {
                 vec![Op::Delete { path: &node.source, version: Some(node.stat.version) }]
             }
@@ -101,17 +127,25 @@ impl<'a> Part<'a> {
 }
 
 /// The size of a move as one transaction, if that is at most `max`.
-pub(super) fn move_bytes(nodes: &[Node], max: usize) -> Option<usize> {
-    let inner =
-        nodes.iter().filter(|node| node.stat.num_children > 0).map(|node| node.source.as_str());
-    let parents = inner.chain(nodes.first().map(Node::source_parent));
-    let checks = parents.map(|parent| Part::check_counter(parent, 0));
-    let changes = Part::creating(nodes).chain(nodes.iter().map(Part::Delete));
+pub(super) fn move_bytes(nodes: &[Node], checks: Checks, max: usize) -> Option<usize> {
     let add = |sum, part: Part<'_>| Some(sum + part.bytes()).filter(|sum| *sum <= max);
-    checks.chain(changes).try_fold(OP_BYTES, add)
+    let with_checks = match checks {
+        Checks::Guards => nodes.iter().map(Part::guard).try_fold(OP_BYTES, add),
+        Checks::Counters => {
+            let inner = nodes.iter().filter(|node| node.stat.num_children > 0);
+            let inner = inner.map(|node| node.source.as_str());
+            let parents = inner.chain(nodes.first().map(Node::source_parent));
+            parents.map(|parent| Part::check_counter(parent, 0)).try_fold(OP_BYTES, add)
+        }
+    };
+    Part::creating(nodes).chain(nodes.iter().map(Part::Delete)).try_fold(with_checks?, add)
 }
 
 /// The most that deleting a node adds to a transaction.
-pub(super) fn deletion_bytes(node: &Node) -> usize {
-    Part::Delete(node).bytes() + Part::check_counter(node.source_parent(), 0).bytes()
+pub(super) fn deletion_bytes(node: &Node, checks: Checks) -> usize {
+    let check = match checks {
+        Checks::Guards => Part::guard(node),
+        Checks::Counters => Part::check_counter(node.source_parent(), 0),
+    };
+    Part::Delete(node).bytes() + check.bytes()
 }

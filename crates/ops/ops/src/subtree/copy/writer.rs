@@ -2,15 +2,16 @@
 //!
 //! Invariant: a source node is deleted only with or after the commit of the whole copy, by a
 //! transaction that fails if the node was written, replaced or given a child since it was read.
+//! With [`Checks::Guards`] a new ACL fails it too.
 
 use std::collections::BTreeSet;
 
 use client::{Client, Error, ErrorCode, Stat};
 
-use super::transaction::{CHECK_PREFIX, Part, deletion_bytes, move_bytes};
-use super::{Action, Node};
+use super::Node;
+use super::transaction::{CHECK_PREFIX, Checks, Part, deletion_bytes, move_bytes};
+use crate::subtree::guards::at_guarded_node;
 use crate::subtree::path::parent;
-use crate::subtree::sequence::counter;
 
 /// Larger transactions would hold up other clients.
 const BATCH_BYTES: usize = 128 << 10;
@@ -21,7 +22,8 @@ pub struct Writer<'a> {
     client: &'a Client,
     /// Parents first, and never empty.
     nodes: &'a [Node],
-    action: Action,
+    /// `None` for a copy.
+    moving: Option<Checks>,
     /// The size of a move that fits into one transaction.
     atomic_bytes: Option<usize>,
     batch_bytes: usize,
@@ -33,19 +35,20 @@ pub struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    /// No transaction is larger than `request_max_bytes`, unless one node is.
+    /// With `moving`, it also deletes the source. No transaction is larger than
+    /// `request_max_bytes`, unless one node is.
     pub fn new(
         client: &'a Client,
         nodes: &'a [Node],
-        action: Action,
+        moving: Option<Checks>,
         request_max_bytes: usize,
         reads_in_flight: usize,
     ) -> Self {
         Writer {
             client,
             nodes,
-            action,
-            atomic_bytes: move_bytes(nodes, request_max_bytes).filter(|_| action == Action::Move),
+            moving,
+            atomic_bytes: moving.and_then(|checks| move_bytes(nodes, checks, request_max_bytes)),
             batch_bytes: BATCH_BYTES.min(request_max_bytes / 2),
             reads_in_flight,
             created: 0,
@@ -61,14 +64,12 @@ impl<'a> Writer<'a> {
     }
 
     pub async fn write(&mut self) -> Result<(), Error> {
+        let Some(checks) = self.moving else { return self.create_all().await };
         if self.atomic_bytes.is_some() {
-            return self.delete(self.nodes).await;
+            return self.delete(self.nodes, checks).await;
         }
         self.create_all().await?;
-        match self.action {
-            Action::Copy => Ok(()),
-            Action::Move => self.delete_all().await,
-        }
+        self.delete_all(checks).await
     }
 
     /// What was done before a failure, and what is left to do. `is_unknown` says that the last
@@ -107,7 +108,7 @@ impl<'a> Writer<'a> {
         self.commit(&batch).await
     }
 
-    async fn delete_all(&mut self) -> Result<(), Error> {
+    async fn delete_all(&mut self, checks: Checks) -> Result<(), Error> {
         let mut left = self.nodes;
         // A change during the copy should leave the source complete.
         for some in left.chunks(self.reads_in_flight) {
@@ -116,20 +117,25 @@ impl<'a> Writer<'a> {
         while !left.is_empty() {
             let mut bytes = 0;
             let too_many = left.iter().rposition(|node| {
-                bytes += deletion_bytes(node);
+                bytes += deletion_bytes(node, checks);
                 bytes > self.batch_bytes
             });
             let (rest, batch) = left.split_at(too_many.map_or(0, |at| at + 1).min(left.len() - 1));
-            self.delete(batch).await?;
+            self.delete(batch, checks).await?;
             left = rest;
         }
         Ok(())
     }
 
     /// In one transaction, which in an atomic move also creates the copies.
-    async fn delete(&mut self, nodes: &'a [Node]) -> Result<(), Error> {
+    async fn delete(&mut self, nodes: &'a [Node], checks: Checks) -> Result<(), Error> {
         for _ in 0..ATTEMPTS_MAX {
-            let (mut parts, deletes) = self.checks_and_deletes(nodes).await?;
+            // A counter is read before the children whose replacement it is to show.
+            let mut parts = match checks {
+                Checks::Guards => nodes.iter().map(Part::guard).collect(),
+                Checks::Counters => self.counter_checks(nodes).await?,
+            };
+            let deletes = self.deletes(nodes).await?;
             if self.atomic_bytes.is_some() {
                 parts.extend(Part::creating(nodes));
             }
@@ -148,25 +154,27 @@ impl<'a> Writer<'a> {
         Err(changed(nodes[0].source_parent()).because("other clients keep creating children"))
     }
 
-    /// Children first. A counter is read before the children whose replacement it is to show.
-    async fn checks_and_deletes(
-        &self,
-        nodes: &'a [Node],
-    ) -> Result<(Vec<Part<'a>>, Vec<Part<'a>>), Error> {
+    async fn counter_checks(&self, nodes: &[Node]) -> Result<Vec<Part<'a>>, Error> {
         let parents = Vec::from_iter(BTreeSet::from_iter(nodes.iter().map(Node::source_parent)));
         let mut checks = Vec::new();
         for some in parents.chunks(self.reads_in_flight) {
             let stats = Vec::from_iter(some.iter().map(|parent| self.client.exists(parent)));
             for (parent, stat) in some.iter().zip(stats) {
-                checks.extend(stat.await?.map(|stat| Part::check_counter(parent, counter(&stat))));
+                let counter = stat.await?.map(|stat| stat.sequence_counter());
+                checks.extend(counter.map(|counter| Part::check_counter(parent, counter)));
             }
         }
+        Ok(checks)
+    }
+
+    /// Children first.
+    async fn deletes(&self, nodes: &'a [Node]) -> Result<Vec<Part<'a>>, Error> {
         let mut deletes = Vec::new();
         for some in nodes.rchunks(self.reads_in_flight) {
             let existing = self.unchanged(&Vec::from_iter(some)).await?;
             deletes.extend(existing.into_iter().rev().map(Part::Delete));
         }
-        Ok((checks, deletes))
+        Ok(deletes)
     }
 
     /// Those that still exist; an error if one differs from its copy.
@@ -189,7 +197,7 @@ impl<'a> Writer<'a> {
 
     async fn commit(&mut self, parts: &[Part<'_>]) -> Result<(), Error> {
         let reply = self.client.multi(&Vec::from_iter(parts.iter().flat_map(Part::ops)));
-        reply.await?;
+        reply.await.map_err(at_guarded_node)?;
         let before = self.created + self.deleted;
         self.created += parts.iter().filter(|part| matches!(part, Part::Create(_))).count();
         self.deleted += parts.iter().filter(|part| matches!(part, Part::Delete(_))).count();

@@ -1,7 +1,7 @@
 //! Takes along the ACLs that others set between a move's last check and its commit.
 //!
-//! No operation of a transaction fails because an ACL has changed, so the move cannot be refused
-//! for that. The server's own transactions show afterwards whether it has happened.
+//! Under a leader that knows no guards, such as Apache ZooKeeper, no transaction fails because an
+//! ACL has changed. The server's own transactions show afterwards whether it has happened.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use axum::extract::Query;
 use axum::http::StatusCode;
-use ops::subtree::copy::{Action, Writer};
+use ops::subtree::copy::{Action, Checks, Writer};
 use recipes::Parents;
 use serde::Deserialize;
 use serde_json::json;
@@ -48,7 +48,11 @@ async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
     let plan = Plan::new(&caller, &path, &to, action).await?;
     let nodes = &plan.nodes.list;
     let request_max_bytes = caller.access.request_max_bytes();
-    let mut writer = Writer::new(&caller.client, nodes, action, request_max_bytes, READS_IN_FLIGHT);
+    let moving = match action {
+        Action::Copy => None,
+        Action::Move => Some(Checks::offered(&caller.client, &path).await?),
+    };
+    let mut writer = Writer::new(&caller.client, nodes, moving, request_max_bytes, READS_IN_FLIGHT);
     let longest = nodes.iter().map(|node| node.source.len()).fold(0, usize::max);
     let reads = READS_IN_FLIGHT.min(nodes.len()) * request_bytes(longest);
     let transactions = TRANSACTION_COPIES * writer.transaction_bytes();
@@ -60,7 +64,7 @@ async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
             return Err(Error::new(StatusCode::CONFLICT, text));
         }
         let parents = Parents::create(&caller.client, &to, &plan.top().acl).await?;
-        let late_acls = (action == Action::Move).then(|| LateAcls::watch(&caller));
+        let late_acls = (moving == Some(Checks::Counters)).then(|| LateAcls::watch(&caller));
         let written = writer.write().await;
         written.and(parents.finish().await).map_err(|error| {
             let error = Error::part_way(&error, &writer.state(is_outcome_unknown(&error)));

@@ -40,6 +40,11 @@ const APPLICATIONS: &[Entry] = &[
          The order within a session is unchanged. See [Limits](limits.md#connections).",
     ),
     (
+        "A check can be a guard",
+        "In a multi, a check with version -2 of a child named `oxkeeper-unchanged-...` is a \
+         [guard](subtrees.md#guards) of its parent. Java answers NONODE.",
+    ),
+    (
         "A quorum confirms each sync",
         "A Java leader answers by itself, even if it has been deposed (ZOOKEEPER-1675). With an \
          Oxkeeper leader, a sync can take one more round trip.",
