@@ -115,7 +115,13 @@ async fn a_leader_without_guards_loses_no_acl_of_a_move_and_no_replaced_node() {
         return skip("a_leader_without_guards_loses_no_acl_of_a_move_and_no_replaced_node", &why);
     }
     let options = EnsembleOptions::voters([ServerKind::Ox, ServerKind::Ox, ServerKind::Java]);
-    let (mut ensemble, http) = start(options.founded_by(3).config("forceSync", "no"));
+    let (mut ensemble, http) = start(options.config("forceSync", "no"));
+    ensemble.wait_until_equal().unwrap();
+    // Of the other two, the higher id wins.
+    ensemble.kill(2);
+    assert_eq!(ensemble.wait_for_leader().unwrap(), 3);
+    ensemble.start(2).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
     let client = connect(&ensemble.addr(1).to_string()).await;
     assert!(!are_guards_known(&client, "/").await.unwrap());
     move_beside_acl_changes(&http, &client).await;
