@@ -37,7 +37,8 @@ impl Guard {
         Guard { mzxid, counters: None }
     }
 
-    /// Also requires the same ACL, and that no child was created.
+    /// For a node that is to be moved. It also requires the same ACL, that no child was created,
+    /// and the permission to delete the node.
     pub fn of_whole(stat: &Stat) -> Self {
         let counters = Counters { aversion: stat.aversion, sequence: stat.sequence_counter() };
         Guard { mzxid: stat.mzxid, counters: Some(counters) }

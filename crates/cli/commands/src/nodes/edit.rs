@@ -9,6 +9,7 @@ use client::{Client, ErrorCode, Stat};
 use command_line::{Failure, Outcome, Output, TargetArgs, exit_code, read_value, znode_path};
 use ops::subtree::path::name;
 use ops::subtree::{Seen, stat_json};
+use proto::jute::Limits;
 use serde_json::json;
 
 use super::write::explain_write;
@@ -132,7 +133,8 @@ async fn write(client: &Client, path: &str, value: &[u8], read: &Stat) -> Result
         ..Failure::new(format!("nothing was changed: another client has changed {path} meanwhile"))
     };
     let seen = Seen::new(path.to_owned(), read);
-    seen.set(client, Some(value)).await.map_err(|error| match error.code() {
+    let written = seen.set(client, Some(value), Limits::DEFAULT_MAX_BUFFER_BYTES).await;
+    written.map_err(|error| match error.code() {
         ErrorCode::BadVersion | ErrorCode::NoNode => conflict(),
         _ => explain_write(error, path, value.len(), ""),
     })

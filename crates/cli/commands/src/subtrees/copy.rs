@@ -153,13 +153,17 @@ impl Job {
                 from.port.servers, self.path
             ));
         }
+        let max_bytes =
+            REQUEST_MAX_BYTES * OPERATION_BYTES / (OPERATION_BYTES + to.port.chroot().len());
+        let writer = Writer::new(to.client, &source.nodes, moving, max_bytes, READS_IN_FLIGHT);
+        writer.check_permission().await.map_err(|error| self.failure(&error, &writer))?;
         if self.yes || self.dry_run {
             risks.iter().for_each(|risk| output.note(risk));
         } else if !risks.is_empty() {
             confirm(&risks.join("; ")).await?;
         }
         if !self.dry_run {
-            self.write(moving, &source, to).await?;
+            self.write(writer, &source, to).await?;
         }
         let verb = match (action, self.dry_run) {
             (Action::Copy, false) => "Copied",
@@ -252,19 +256,19 @@ impl Job {
 
     async fn write(
         &self,
-        moving: Option<Checks>,
+        mut writer: Writer<'_>,
         source: &Source,
         to: Server<'_>,
     ) -> Result<(), Failure> {
-        let max_bytes =
-            REQUEST_MAX_BYTES * OPERATION_BYTES / (OPERATION_BYTES + to.port.chroot().len());
-        let mut writer = Writer::new(to.client, &source.nodes, moving, max_bytes, READS_IN_FLIGHT);
         let mut progress = Progress::on_terminal("nodes created or deleted");
         writer.on_commit = Box::new(move |count| progress.add(count));
         report_interruption(to.output, &writer.state(true))?;
         let parents = Parents::create(to.client, &self.to, &source.nodes[0].acl).await?;
         let written = writer.write().await;
-        let Err(error) = written.and(parents.finish().await) else { return Ok(()) };
+        written.and(parents.finish().await).map_err(|error| self.failure(&error, &writer))
+    }
+
+    fn failure(&self, error: &client::Error, writer: &Writer<'_>) -> Failure {
         let is_unknown = matches!(
             error.code(),
             ErrorCode::ConnectionLoss | ErrorCode::SessionExpired | ErrorCode::SessionMoved
@@ -277,6 +281,6 @@ impl Job {
             failure.exit_code = Some(exit_code::VERSION_CONFLICT);
         }
         failure.message += &format!(". {}", writer.state(is_unknown));
-        Err(failure)
+        failure
     }
 }

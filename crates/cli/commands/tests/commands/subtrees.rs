@@ -199,3 +199,20 @@ fn an_import_leaves_no_acl_that_nobody_has_asked_for() {
     assert!(fixture.sh("$OX export /shared masked.jsonl 2>&1").contains("lacks the digests"));
     fixture.fails("import /copy masked.jsonl", 1, "lacks a digest");
 }
+
+#[test]
+fn a_move_that_may_not_delete_its_source_writes_nothing() {
+    let fixture = Fixture::new();
+    fixture.sh("$OX create -p /a/b/c; $OX acl set /a/b world:anyone:cra");
+    for line in ["mv /a /new/a --dry-run", "mv /a /new/a"] {
+        fixture.fails(line, 1, "needs DELETE on its parent");
+    }
+    assert_eq!(fixture.run("ls /"), "a\nzookeeper\n");
+}
+
+#[test]
+fn edit_writes_the_largest_value_that_set_writes() {
+    let fixture = Fixture::new();
+    fixture.sh("head -c 1048540 /dev/zero | tr '\\0' x > large; $OX create /a");
+    fixture.sh("VISUAL='cp large' TMPDIR=$PWD $OX edit /a; $OX get /a | cmp - large");
+}

@@ -357,6 +357,10 @@ impl Prep<'_> {
         if let Ok(node) = self.state(path) {
             // Either permission shows the stat, through getACL.
             self.rules.check(path, &node.acl, perms::READ | perms::ADMIN, self.ids)?;
+            if guard.counters.is_some() {
+                let parent = self.state(cut_parent(path)?)?;
+                self.rules.check_child(path, &parent.acl, perms::DELETE, self.ids)?;
+            }
             if !guard.admits(&self.client_stat(&node)) {
                 return Err(ErrorCode::BadVersion);
             }

@@ -3,10 +3,14 @@
 use client::{Client, Error, ErrorCode, Op, OpResult, Stat, Zxid};
 use proto::guard::{self, Guard};
 
-use super::path::{OWN_NODES, is_within};
+use super::path::{OWN_NODES, is_within, join};
 
 /// What a guard adds to a transaction, besides the path of its node.
 pub(super) const GUARD_BYTES: usize = 20 + guard::NAME_BYTES_MAX;
+
+/// What a request for a write has besides its path and data, and what a multi adds to that.
+const WRITE_BYTES: usize = 20;
+const MULTI_BYTES: usize = 20;
 
 /// The operation for the result of [`Guard::path`].
 pub(super) fn check(guard_path: &str) -> Op<'_> {
@@ -15,7 +19,8 @@ pub(super) fn check(guard_path: &str) -> Op<'_> {
 
 /// Whether the leader knows guards, which Apache ZooKeeper's does not. `path` is any node.
 pub async fn are_guards_known(client: &Client, path: &str) -> Result<bool, Error> {
-    let guard = Guard::of_value(Zxid::ZERO).path(path);
+    // The guard of a missing node passes, and so leaves no failure in the audit log.
+    let guard = Guard::of_value(Zxid::ZERO).path(&join(path, "oxkeeper-missing"));
     match client.multi(&[check(&guard)]).await.map_err(|error| (error.code(), error)) {
         Ok(_) | Err((ErrorCode::BadVersion | ErrorCode::NoAuth, _)) => Ok(true),
         Err((ErrorCode::NoNode, _)) => Ok(false),
@@ -53,20 +58,30 @@ impl Seen {
     }
 
     /// Fails with BADVERSION if the node was written or replaced.
-    pub async fn compare(&self, client: &Client) -> Result<Stat, Error> {
+    pub async fn compare(&self, client: &Client) -> Result<(), Error> {
         client.sync(&self.path).await?;
-        match client.exists(&self.path).await? {
-            Some(stat) if stat.mzxid == self.mzxid => Ok(stat),
-            Some(_) => Err(Error::new(ErrorCode::BadVersion).at(&self.path)),
-            None => Err(Error::new(ErrorCode::NoNode).at(&self.path)),
-        }
+        // Unlike `exists`, this needs only one of READ and ADMIN, as a guard does.
+        let (_, stat) = client.acl(&self.path).await?;
+        let changed = || Error::new(ErrorCode::BadVersion).at(&self.path);
+        (stat.mzxid == self.mzxid).then_some(()).ok_or_else(changed)
     }
 
     /// Sets the value, or fails with BADVERSION if the node was written or replaced.
-    pub async fn set(&self, client: &Client, data: Option<&[u8]>) -> Result<Stat, Error> {
+    /// `request_max_bytes` is the server's `jute.maxbuffer`.
+    pub async fn set(
+        &self,
+        client: &Client,
+        data: Option<&[u8]>,
+        request_max_bytes: usize,
+    ) -> Result<Stat, Error> {
         let (path, version) = (self.path.as_str(), Some(self.version));
         let set = Op::Set { path, data: data.unwrap_or_default(), version };
-        if let Some(OpResult::Set(stat)) = self.guarded(client, set, data.is_none()).await? {
+        let plain_bytes = WRITE_BYTES + path.len() + data.map_or(0, <[u8]>::len);
+        let guarded_bytes = plain_bytes + MULTI_BYTES + GUARD_BYTES + path.len();
+        let fits_only_alone = (plain_bytes..guarded_bytes).contains(&request_max_bytes);
+        if !fits_only_alone
+            && let Some(OpResult::Set(stat)) = self.guarded(client, &[set], data.is_none()).await?
+        {
             return Ok(stat);
         }
         self.compare(client).await?;
@@ -76,21 +91,22 @@ impl Seen {
         }
     }
 
-    /// Deletes the node, or fails with BADVERSION if it was written or replaced.
-    pub async fn delete(&self, client: &Client) -> Result<(), Error> {
-        let (path, version) = (self.path.as_str(), Some(self.version));
-        if self.guarded(client, Op::Delete { path, version }, false).await?.is_some() {
+    /// Deletes the nodes `below` and then this one, in one transaction. It fails with BADVERSION if
+    /// this one was written or replaced.
+    pub async fn delete(&self, client: &Client, below: &[String]) -> Result<(), Error> {
+        let deletes = deletes_of(&self.path, self.version, below);
+        if self.guarded(client, &deletes, false).await?.is_some() {
             return Ok(());
         }
         self.compare(client).await?;
-        client.delete(path, version).await
+        client.multi(&deletes).await.map(drop)
     }
 
-    /// `None` if no guard can be used, and nothing was written.
+    /// The result of the last write; `None` if no guard can be used, and nothing was written.
     async fn guarded(
         &self,
         client: &Client,
-        write: Op<'_>,
+        writes: &[Op<'_>],
         sets_null: bool,
     ) -> Result<Option<OpResult>, Error> {
         // The limits and the users are changed only by requests that name nothing else.
@@ -98,12 +114,18 @@ impl Seen {
             return Ok(None);
         }
         let guard = self.guard_path();
-        match client.multi_with_nulls(&[check(&guard), write], |_| sets_null).await {
+        let reply = client.multi_with_nulls(&[&[check(&guard)], writes].concat(), |_| sets_null);
+        match reply.await {
             Ok(mut results) => Ok(results.pop()),
-            Err(error) if error.code() == ErrorCode::NoNode && error.path() == Some(&guard) => {
-                Ok(None)
-            }
+            Err(error) if error.path() != Some(&guard) => Err(error),
+            Err(error) if error.code() == ErrorCode::NoNode => Ok(None),
             Err(error) => Err(at_guarded_node(error)),
         }
     }
+}
+
+/// The deletes of the nodes `below`, and then of `top` if it has this version.
+pub fn deletes_of<'a>(top: &'a str, version: i32, below: &'a [String]) -> Vec<Op<'a>> {
+    let below = below.iter().map(|path| Op::Delete { path, version: None });
+    below.chain([Op::Delete { path: top, version: Some(version) }]).collect()
 }

@@ -34,7 +34,7 @@ pub use drawing::Drawing;
 pub use export::Export;
 pub use filter::Filter;
 pub use glob::matches_glob;
-pub use guards::{Seen, are_guards_known};
+pub use guards::{Seen, are_guards_known, deletes_of};
 pub use import::{Import, Imported};
 pub use json::{data_json, parse_data, stat_json};
 pub use overwrite::Difference;

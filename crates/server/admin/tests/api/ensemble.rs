@@ -143,10 +143,10 @@ async fn write_only_what_was_seen(client: &Client, path: &str) {
         Seen::new(path.to_owned(), &client.get(path).await.unwrap().1)
     };
     let earlier = create().await;
-    earlier.delete(client).await.unwrap();
+    earlier.delete(client, &[]).await.unwrap();
     let later = create().await;
     let conflict = client::Error::new(ErrorCode::BadVersion).at(path);
-    assert_eq!(earlier.set(client, Some(b"x")).await.unwrap_err(), conflict);
-    assert_eq!(earlier.delete(client).await.unwrap_err(), conflict);
-    assert_eq!(later.set(client, Some(b"x")).await.unwrap().version, 1);
+    assert_eq!(earlier.set(client, Some(b"x"), usize::MAX).await.unwrap_err(), conflict);
+    assert_eq!(earlier.delete(client, &[]).await.unwrap_err(), conflict);
+    assert_eq!(later.set(client, Some(b"x"), usize::MAX).await.unwrap().version, 1);
 }

@@ -192,6 +192,9 @@ impl Draft<'_> {
         let (path, guard) = Guard::parse(guard_path).expect("clients here write sound guards");
         if let Ok(node) = self.find(path) {
             self.may(&node, perms::READ | perms::ADMIN)?;
+            if guard.counters.is_some() {
+                self.may(&self.find(above(path))?, perms::DELETE)?;
+            }
             let has_counters = guard
                 .counters
                 .is_none_or(|it| it.aversion == node.aversion && it.sequence == node.cversion);

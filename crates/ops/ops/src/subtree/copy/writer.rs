@@ -11,7 +11,8 @@ use client::{Client, Error, ErrorCode, Stat};
 use super::Node;
 use super::transaction::{CHECK_PREFIX, Checks, Part, deletion_bytes, move_bytes};
 use crate::subtree::guards::at_guarded_node;
-use crate::subtree::path::parent;
+use crate::subtree::path::{name, parent};
+use crate::subtree::sequence::PLACEHOLDER;
 
 /// Larger transactions would hold up other clients.
 const BATCH_BYTES: usize = 128 << 10;
@@ -61,6 +62,27 @@ impl<'a> Writer<'a> {
     pub fn transaction_bytes(&self) -> usize {
         let creations = self.nodes.iter().map(|node| Part::Create(node).bytes());
         self.atomic_bytes.unwrap_or_else(|| creations.fold(self.batch_bytes, usize::max))
+    }
+
+    /// Fails if the leader says that the caller may not delete the source of a move.
+    pub async fn check_permission(&self) -> Result<(), Error> {
+        if self.moving != Some(Checks::Guards) {
+            return Ok(());
+        }
+        // The permission is that on the parent, so the first child stands for its siblings.
+        let first_children =
+            self.nodes.windows(2).filter(|it| it[1].source_parent() == it[0].source);
+        let nodes = self.nodes[..1].iter().chain(first_children.map(|pair| &pair[1]));
+        let guards = Vec::from_iter(nodes.map(Part::guard));
+        let largest = guards.iter().map(Part::bytes).fold(1, usize::max);
+        for some in guards.chunks((self.batch_bytes / largest).max(1)) {
+            let reply = self.client.multi(&Vec::from_iter(some.iter().flat_map(Part::ops)));
+            reply.await.map_err(at_guarded_node).map_err(|error| match error.code() {
+                ErrorCode::NoAuth => error.because("moving it needs DELETE on its parent"),
+                _ => error,
+            })?;
+        }
+        Ok(())
     }
 
     pub async fn write(&mut self) -> Result<(), Error> {
@@ -197,12 +219,21 @@ impl<'a> Writer<'a> {
 
     async fn commit(&mut self, parts: &[Part<'_>]) -> Result<(), Error> {
         let reply = self.client.multi(&Vec::from_iter(parts.iter().flat_map(Part::ops)));
-        reply.await.map_err(at_guarded_node)?;
+        reply.await.map_err(at_guarded_node).map_err(explain_placeholder)?;
         let before = self.created + self.deleted;
         self.created += parts.iter().filter(|part| matches!(part, Part::Create(_))).count();
         self.deleted += parts.iter().filter(|part| matches!(part, Part::Delete(_))).count();
         (self.on_commit)((self.created + self.deleted - before) as u64);
         Ok(())
+    }
+}
+
+fn explain_placeholder(error: Error) -> Error {
+    match error.path().filter(|path| name(path) == PLACEHOLDER).and_then(parent) {
+        Some(node) if error.code() == ErrorCode::NoAuth => Error::new(ErrorCode::NoAuth)
+            .at(node)
+            .because("keeping its sequence counter needs CREATE and DELETE"),
+        _ => error,
     }
 }
 

@@ -48,10 +48,7 @@ async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
     let plan = Plan::new(&caller, &path, &to, action).await?;
     let nodes = &plan.nodes.list;
     let request_max_bytes = caller.access.request_max_bytes();
-    let moving = match action {
-        Action::Copy => None,
-        Action::Move => Some(Checks::offered(&caller.client, &path).await?),
-    };
+    let moving = plan.moving;
     let mut writer = Writer::new(&caller.client, nodes, moving, request_max_bytes, READS_IN_FLIGHT);
     let longest = nodes.iter().map(|node| node.source.len()).fold(0, usize::max);
     let reads = READS_IN_FLIGHT.min(nodes.len()) * request_bytes(longest);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use client::{ErrorCode, Stat, perms};
 use history::{Reservation, acl_bytes};
-use ops::subtree::copy::{Action, Node, Nodes};
+use ops::subtree::copy::{Action, Checks, Node, Nodes};
 use ops::subtree::path::{is_within, parent};
 use ops::subtree::sequence::DEFAULT_LIMIT;
 use ops::subtree::{Kind, Record, is_masked};
@@ -19,7 +19,8 @@ const NODES_MAX: usize = 100_000;
 const BYTES_MAX: usize = 128 << 20;
 
 pub(super) struct Plan {
-    pub action: Action,
+    /// `None` for a copy.
+    pub moving: Option<Checks>,
     /// Parents first, without ephemerals, and never empty.
     pub nodes: Nodes,
     pub ephemerals: usize,
@@ -33,8 +34,12 @@ impl Plan {
     pub async fn new(caller: &Arc<Caller>, from: &str, to: &str, action: Action) -> Result<Self> {
         check_paths(caller, from, to).await?;
         let memory = caller.memory.empty();
+        let moving = match action {
+            Action::Copy => None,
+            Action::Move => Some(Checks::offered(&caller.client, from).await?),
+        };
         let mut plan = Plan {
-            action,
+            moving,
             nodes: Nodes::default(),
             ephemerals: 0,
             warnings: Vec::new(),
@@ -84,10 +89,10 @@ impl Plan {
     }
 
     fn leave_out(&mut self, ephemeral: &str) -> Result<()> {
-        let advice = match self.action {
+        let advice = match self.moving {
             _ if self.nodes.list.is_empty() => "create a node with its data instead",
-            Action::Move => "stop its client first, or make a copy, which leaves it out",
-            Action::Copy => {
+            Some(_) => "stop its client first, or make a copy, which leaves it out",
+            None => {
                 self.ephemerals += 1;
                 return Ok(());
             }
@@ -108,10 +113,12 @@ impl Plan {
         }
         let acl_of = if self.nodes.list.is_empty() { target } else { above };
         require(target, acl_of, perms::CREATE, "creating it needs CREATE on its parent")?;
-        if self.action == Action::Move {
+        if self.moving == Some(Checks::Counters) {
             for wanted in [perms::READ, perms::CREATE, perms::DELETE] {
                 require(above, above, wanted, "moving its children needs READ, CREATE and DELETE")?;
             }
+        }
+        if self.moving.is_some() {
             require(source, above, perms::DELETE, "deleting it needs DELETE")?;
         }
         if !self.opens && caller.access.leaves_protection(source, target) {
@@ -149,7 +156,7 @@ impl Plan {
             "the sequence counter of {path}{others} cannot be kept, so new sequential children \
              may repeat numbers: {reason}"
         );
-        if self.action == Action::Move {
+        if self.moving.is_some() {
             let text = format!("{text}. To accept that, copy the subtree and then delete it");
             return Err(Error::new(StatusCode::CONFLICT, text).with("path", path));
         }
