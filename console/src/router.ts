@@ -21,18 +21,17 @@ export const route = new Store(currentRoute());
 /** The fragment of the view that is shown. */
 export let shownHash = "#/";
 
-/** Asked before the view is left while it holds typed text. */
+/** Asked before the address changes while a dialog holds typed text. */
 export const mayLeave = new Store<(() => boolean) | undefined>(undefined);
 
 /** Shows what the address names, unless the user keeps the present view. */
 export function showAddress(): void {
-  const next = currentRoute();
-  if (next.view !== route.value.view && mayLeave.value?.() === false) {
+  if (location.hash !== shownHash && mayLeave.value?.() === false) {
     history.pushState(null, "", shownHash);
     return;
   }
   shownHash = location.hash;
-  route.set(next);
+  route.set(currentRoute());
 }
 
 export function href(view: View, parameters: Parameters = {}): string {

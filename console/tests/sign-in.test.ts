@@ -43,7 +43,13 @@ test("without a login only the sign-in page shows, and the browser asks for no p
   });
   await page.goto(`http://${shared.server(1).admin}/console/#sign-in=made-up`);
   await expect(page.getByText("This link was used")).toBeVisible();
-  await signIn(page, { user: "made", password: "up" });
+  await button(page.getByRole("banner"), "Sign in").click();
+  await page.getByRole("dialog").getByLabel("User").fill("made");
+  await page.getByLabel("Password").fill("up");
+  await button(page.getByRole("dialog"), "Sign in").click();
+  await expect(page.getByRole("alert")).toContainText("The name or the password is wrong.");
+  await confirm(page, "Cancel");
+  await page.reload();
   for (const view of ["ensemble", "tree", "history", "clients", "locks", "access"]) {
     await page.goto(shared.url(view));
     await expect(page.locator("nav [aria-current]")).toHaveAttribute("href", `#/${view}`);

@@ -18,12 +18,23 @@ function keptForTab(key: string): Store<string | null> {
 export const authorization = keptForTab("oxkeeper.authorization");
 /** The secret that a link of `oxkeeper console` has given this tab. */
 export const linkSession = keptForTab("oxkeeper.session");
-/** Why this tab has no session from a link, if it has had a link. */
-export const linkProblem = new Store<"linkFailed" | "linkEnded" | undefined>(undefined);
+/** Why a link or a password of this tab no longer counts. */
+export const loginProblem = new Store<"linkFailed" | "linkEnded" | "passwordEnded" | undefined>(undefined);
 
-export function signIn(user: string, password: string): void {
-  linkProblem.set(undefined);
-  authorization.set(`Basic ${toBase64(fromText(`${user}:${password}`))}`);
+export function authorizationOf(user: string, password: string): string {
+  return `Basic ${toBase64(fromText(`${user}:${password}`))}`;
+}
+
+export function signIn(header: string): void {
+  loginProblem.set(undefined);
+  authorization.set(header);
+}
+
+/** Drops a password that the server refuses, because each repetition would count as a wrong attempt. */
+export function dropRefusedPassword(): void {
+  if (!authorization.value) return;
+  forgetPassword();
+  loginProblem.set("passwordEnded");
 }
 
 /** Ends the login by password. The session of a link goes on. */
@@ -34,7 +45,7 @@ export function forgetPassword(): void {
 export function signOut(): void {
   forgetPassword();
   linkSession.set(null);
-  linkProblem.set(undefined);
+  loginProblem.set(undefined);
 }
 
 /** The headers that say who the user is. */

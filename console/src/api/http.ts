@@ -21,6 +21,11 @@ export class ApiError extends Error {
   get transient(): boolean {
     return this.code === "unreachable" || this.code === "no_quorum";
   }
+
+  /** Whether a write may have been made all the same. */
+  get outcomeUnknown(): boolean {
+    return this.transient || this.code === "timeout" || this.code === "internal";
+  }
 }
 
 export type Query = Record<string, string | number | boolean | null | undefined>;
@@ -29,6 +34,8 @@ interface Options {
   query?: Query;
   body?: object;
   signal?: AbortSignal;
+  /** In place of the header of the user who has signed in. */
+  authorization?: string;
 }
 
 /** Answers without a code come from a proxy, or from the HTTP layer below the API. */
@@ -56,13 +63,14 @@ export async function received<T>(transfer: Promise<T>): Promise<T> {
 export async function send(
   method: string,
   route: string,
-  { query = {}, body, signal }: Options,
+  { query = {}, body, signal, authorization }: Options,
 ): Promise<Response> {
   const url = new URL(`../api/${route}`, location.href);
   url.search = Object.entries(query)
     .flatMap(([name, value]) => (value == null ? [] : `${name}=${encodeURIComponent(value)}`))
     .join("&");
   const headers = credentialHeaders();
+  if (authorization) headers.set("Authorization", authorization);
   if (body) headers.set("Content-Type", body instanceof Blob ? "application/x-ndjson" : "application/json");
   const content = body instanceof Blob ? body : body && JSON.stringify(body);
   const response = await received(fetch(url, { method, headers, body: content, signal, cache: "no-store" }));

@@ -1,5 +1,5 @@
 // A link of `oxkeeper console` has a code in its fragment, which is exchanged once for a session.
-import { credentialHeaders, forgetPassword, linkProblem, linkSession } from "./credentials";
+import { credentialHeaders, forgetPassword, linkSession, loginProblem } from "./credentials";
 
 const PREFIX = "#sign-in=";
 
@@ -14,7 +14,7 @@ export async function followLink(hash: string): Promise<void> {
   const answer = await fetch("sign-in", { method: "POST", headers: credentialHeaders(), body: code })
     .then((response) => response.json())
     .catch(() => undefined);
-  linkProblem.set(answer?.session ? undefined : "linkFailed");
+  loginProblem.set(answer?.session ? undefined : "linkFailed");
   if (!answer?.session) return;
   forgetPassword();
   linkSession.set(answer.session);
@@ -23,5 +23,5 @@ export async function followLink(hash: string): Promise<void> {
 /** Drops a session that the server no longer knows, as after a restart, so that a password still works. */
 export function dropEndedSession(): void {
   linkSession.set(null);
-  linkProblem.set("linkEnded");
+  loginProblem.set("linkEnded");
 }

@@ -9,7 +9,10 @@ export interface Session {
   sign_in_required: boolean;
   administrator: boolean;
   capabilities: string[];
-
+  /** The root, or else the first path that the user may read. */
+  home: string;
+  /** Whether a user or an ACL has this password. It is told only on request. */
+  login_known?: boolean;
   may_transfer: boolean;
   may_administer: boolean;
   history: boolean;
@@ -186,7 +189,27 @@ export interface Match {
   excerpt: string | null;
 }
 
+/** What the preview of a delete has found. */
+export interface Listed {
+  nodes: number;
+  paths: string[];
+  zxid: string;
+}
+
+/** The size of a subtree, as far as one step of a walk has seen it. */
+export interface Share {
+  path: string;
+  nodes: number;
+  bytes: number;
+}
+
+/** The first paths of each kind in a dry run. */
+export type PlannedPaths = Partial<Record<"created" | "overwritten" | "kept", string[]>>;
+
 export interface ImportResult {
+  paths?: PlannedPaths;
+  /** With this, the server refuses a write that would overwrite anything else. */
+  plan?: string;
   nodes: number;
   created: number;
   overwritten: number;
@@ -196,6 +219,8 @@ export interface ImportResult {
 }
 
 export interface CopyResult {
+  /** The first new paths, in a dry run. */
+  paths?: string[];
   nodes: number;
   ephemerals: number;
   warnings: string[];
@@ -233,7 +258,9 @@ export type FeedLine =
   | { type: "error"; error: string };
 
 export interface Deletion extends Writer {
+  /** The zxid of its first transaction. */
   id: string;
+  last: string;
   time: string;
   session: string;
   nodes: number;
@@ -247,7 +274,9 @@ export interface UndeleteResult {
   unreadable: number;
   blocked: number;
   ephemerals: number;
-  paths: { created?: string[]; overwritten?: string[] };
+  paths: PlannedPaths;
+  /** With this, the server refuses a write that would overwrite anything else. */
+  plan: string;
   warnings: string[];
   /** How the plan gives others access to protected nodes. */
   opens: string[];
@@ -273,6 +302,8 @@ export interface ClientSession extends Load {
   address: string;
   port: number;
   identities: string[];
+  /** The server has opened it for a console or another caller of the API. */
+  console?: boolean;
 }
 
 export interface Clients {

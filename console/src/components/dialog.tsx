@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useEffect, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Action } from "../api/query";
 import { t } from "../i18n";
 import { mayLeave } from "../router";
@@ -38,11 +38,16 @@ export function Dialog({ title, onClose, submit, unsaved, wide, children }: Prop
       queueMicrotask(() => (opener?.isConnected ? opener : document.querySelector("main"))?.focus());
   }, []);
 
-  useEffect(() => {
+  // The question must end with the dialog, before the address that follows a save is shown.
+  useLayoutEffect(() => {
     if (!unsaved) return undefined;
     const ask = (event: Event) => event.preventDefault();
     addEventListener("beforeunload", ask);
-    mayLeave.set(() => confirm(t.discard));
+    mayLeave.set(() => {
+      const discards = confirm(t.discard);
+      if (discards) onClose();
+      return discards;
+    });
     return () => {
       removeEventListener("beforeunload", ask);
       mayLeave.set(undefined);

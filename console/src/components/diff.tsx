@@ -8,6 +8,7 @@ import { Text } from "./text";
 
 const MAX_CHANGED_LINES = 2000;
 const MAX_LINE_LENGTH = 20_000;
+const CONTEXT_LENGTH = 80;
 const LINE_CLASSES: Record<string, string> = { "+": "added", "-": "removed", "@": "muted", "\\": "muted" };
 
 type Data = Uint8Array | null;
@@ -24,7 +25,7 @@ export function Diff({ before, after }: { before: Data; after: Data }) {
     <pre class="value diff" dir="ltr" data-testid="diff" {...SCROLLABLE}>
       {lines.map((line, index) => (
         <div key={index} class={LINE_CLASSES[line.charAt(0)]}>
-          <Text text={line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line} />
+          <Text text={line} />
         </div>
       ))}
     </pre>
@@ -39,8 +40,30 @@ function differences(before: Uint8Array, after: Uint8Array): string[] | undefine
   const patch = structuredPatch("", "", ended(old), ended(current), "", "", options);
   return patch?.hunks.flatMap((hunk) => [
     `@@ -${hunk.oldStart},${hunk.oldLines} +${hunk.newStart},${hunk.newLines} @@`,
-    ...hunk.lines,
+    ...withLongLinesCut(hunk.lines),
   ]);
+}
+
+/** A long line is shown from shortly before where it differs from the line that replaces it, or that it replaces. */
+function withLongLinesCut(lines: string[]): string[] {
+  const counterparts = new Map<number, number>();
+  let removed: number[] = [];
+  for (const [index, line] of lines.entries()) {
+    const replaced = line.startsWith("+") ? removed.shift() : undefined;
+    if (replaced !== undefined) counterparts.set(index, replaced).set(replaced, index);
+    if (line.startsWith("-")) removed.push(index);
+    if (line.startsWith(" ")) removed = [];
+  }
+  return lines.map((line, index) => {
+    if (line.length <= MAX_LINE_LENGTH) return line;
+    const other = lines[counterparts.get(index) ?? -1] ?? "";
+    let column = 1;
+    while (column < line.length && line[column] === other[column]) column++;
+    const start = Math.max(1, column - CONTEXT_LENGTH);
+    const end = start + MAX_LINE_LENGTH;
+    const skipped = start > 1 ? `…[${start - 1}]…` : "";
+    return `${line.charAt(0)}${skipped}${line.slice(start, end)}${end < line.length ? "…" : ""}`;
+  });
 }
 
 /** Both values as lines: hex if one is binary, and indented if both are JSON that differs in more than layout. */

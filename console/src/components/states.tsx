@@ -5,6 +5,7 @@ import type { QueryResult } from "../api/query";
 import type { AskedServer } from "../api/types";
 import type { Walk } from "../api/walk";
 import { t } from "../i18n";
+import { inLanguage } from "../i18n/server";
 import { signingIn } from "../shell/sign-in-state";
 import { Badge, type Tone } from "./controls";
 import { Icon, type IconName } from "./icon";
@@ -44,11 +45,22 @@ export function explain(error: ApiError): [string, string] {
   return known[error.code] ?? t.errors.internal;
 }
 
-/** The server's own words, which are English. */
+/** A sentence of the server, in the user's language if there is a translation. */
+export function Translated({ text }: { text: string }) {
+  const translated = inLanguage(text);
+  return (
+    <span lang={translated.lang}>
+      <Text text={translated.text} />
+    </span>
+  );
+}
+
+/** The server's own words. */
 export function ServerText({ text }: { text: string }) {
+  const translated = inLanguage(text);
   return text ? (
-    <small lang="en" class="server-text">
-      <Text text={shortened(text)} />
+    <small lang={translated.lang} class="server-text">
+      <Text text={shortened(translated.text)} />
     </small>
   ) : null;
 }

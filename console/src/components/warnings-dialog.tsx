@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { Dialog } from "./dialog";
 import { Warnings } from "./states";
 import { Name } from "./text";
@@ -8,12 +9,14 @@ export function WarningsDialog(props: {
   path: string;
   warnings: string[];
   onClose: () => void;
+  children?: ComponentChildren;
 }) {
   return (
     <Dialog title={props.title} onClose={props.onClose}>
       <p>
         <Name text={props.path} />
       </p>
+      {props.children}
       <Warnings warnings={props.warnings} />
     </Dialog>
   );

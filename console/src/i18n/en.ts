@@ -48,8 +48,9 @@ export const en = {
     out: "Sign out",
     user: "User",
     password: "Password",
-    anyPassword:
-      "A wrong password gives an identity without rights. With access control, it fails for a known user.",
+    unknown: "No user and no ACL has this name and password. Check both.",
+    useUnknown: "Use them as a new identity for ACLs",
+    passwordEnded: "Your password has changed or expired. Sign in again.",
     linkFailed: "This link was used, or has expired. Run oxkeeper console for a new one.",
     linkEnded: "Your session has ended. Run oxkeeper console for a new link.",
     certificate:
@@ -57,6 +58,10 @@ export const en = {
     unencrypted: "This connection is not encrypted. Others on the network can read the password.",
   },
   errors: {
+    wrong_login: pair(
+      "The name or the password is wrong.",
+      "Check both, or open a link of oxkeeper console.",
+    ),
     unreachable: pair(
       "The server does not answer.",
       "The console keeps trying. Another server's console shows the same ensemble.",
@@ -283,6 +288,12 @@ export const en = {
     secrets: "Secrets are compared only as set or unset.",
   },
   tree: {
+    replaced: "The node was deleted and created again since you have opened it.",
+    showSizes: "Show sizes",
+    hideSizes: "Hide sizes",
+    sizes: "Sizes",
+    share: (number: number, bytes: string) => `${nodes(number)} · ${bytes}`,
+    largest: (number: number) => `Only the largest ${number} are shown.`,
     go: "Go",
     ancestors: "Path of the node",
     ephemeral: "ephemeral",
@@ -300,7 +311,8 @@ export const en = {
     title: "Search",
     scope: "Search in",
     scopes: { both: "Names and values", name: "Names", data: "Values" },
-    narrow: "Only below the selected node",
+    narrow: (path: string) => `Only below ${path}`,
+    nothingYet: "Nothing found so far",
     results: "Search results",
     found: (number: number) => counted(number, "match", "matches"),
     nothing: "Nothing found",
@@ -360,6 +372,8 @@ export const en = {
     done: "Created.",
   },
   remove: {
+    takeNew: "Also delete the nodes that others create meanwhile",
+    unfinished: "Your delete was not confirmed as complete. Nodes may be missing in",
     title: "Delete",
     effect: (number: number) =>
       number === 1
@@ -378,7 +392,7 @@ export const en = {
   copy: {
     title: "Copy",
     target: "New path",
-    targetHint: "The full path that this node gets. It must not exist.",
+    targetHint: "The full path that this node gets, or only a new name. It must not exist.",
     effect: (number: number) => `This copies ${nodes(number)}, with values and ACLs.`,
     ephemerals: (number: number) => `It leaves out ${counted(number, "ephemeral node")}.`,
     submit: (number: number) => `Copy ${nodes(number)}`,
@@ -405,6 +419,10 @@ export const en = {
     done: (number: number) => `Imported ${nodes(number)}.`,
   },
   history: {
+    hasNewer: "There are newer versions. Refresh to see them.",
+    versionGone:
+      "A version that this link names is not in the history of this server. It may have been purged.",
+    age: "In the last",
     changes: "Changes",
     versions: "Versions",
     types: {
@@ -464,7 +482,7 @@ export const en = {
     found: (number: number, writer: string, time: string) => `${writer} deleted ${nodes(number)} at ${time}.`,
     submit: (number: number) => `Restore ${nodes(number)}`,
     done: (number: number) => `Restored ${nodes(number)}.`,
-    kept: (number: number) => `Kept ${nodes(number)} that existed.`,
+    kept: "Others have written these nodes since, so they stay as they are. Undelete in History can overwrite them.",
   },
   load: {
     requests: "Requests/s",
@@ -477,6 +495,7 @@ export const en = {
     ephemerals: "Ephemerals",
   },
   clients: {
+    withConsoles: "Also those of consoles and the API",
     sort: "Sort by",
     rows: "Rows",
     busiest: "Busiest",
@@ -515,10 +534,13 @@ export const en = {
     },
     change: "Change the threshold",
     threshold: "Threshold in ms",
-    thresholdHint: "Each server that can be reached keeps it until its restart. 0 records every request.",
+    thresholdHint:
+      "Or with a unit, such as 2s. Each server that can be reached keeps it until its restart. 0 records every request.",
     changed: (set: number, all: number) => `The threshold is set on ${set} of ${counted(all, "server")}.`,
   },
   limits: {
+    unmatched: "The limits are saved, but no connected client has this identity.",
+    limitTenant: (name: string) => `Limit ${name}`,
     title: "Limits",
     tenant: "Applies to",
     set: "Set a limit",

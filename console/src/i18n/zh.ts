@@ -44,13 +44,16 @@ export const zh: Messages = {
     out: "退出登录",
     user: "用户名",
     password: "密码",
-    anyPassword: "密码错误时，得到的身份没有权限；启用访问控制后，已知用户的密码错误会导致登录失败。",
+    unknown: "没有任何用户或 ACL 使用这组用户名和密码，请检查。",
+    useUnknown: "将其用作 ACL 的新身份",
+    passwordEnded: "你的密码已更改或已过期，请重新登录。",
     linkFailed: "此链接已使用或已过期。请运行 oxkeeper console 获取新链接。",
     linkEnded: "会话已结束。请运行 oxkeeper console 获取新链接。",
     certificate: "使用客户端证书无需登录：通过 HTTPS 打开控制台，并在浏览器中选择证书。",
     unencrypted: "此连接未加密，网络上的其他人可以看到密码。",
   },
   errors: {
+    wrong_login: ["用户名或密码错误。", "请检查两者，或打开 oxkeeper console 给出的链接。"],
     unreachable: ["服务器没有响应。", "控制台会继续重试。其他服务器的控制台也能查看同一集群。"],
     no_quorum: [
       "未达到法定人数。",
@@ -241,6 +244,12 @@ export const zh: Messages = {
     secrets: "机密信息只比较是否已设置。",
   },
   tree: {
+    replaced: "自你打开以来，此节点已被删除并重新创建。",
+    showSizes: "显示大小",
+    hideSizes: "隐藏大小",
+    sizes: "大小",
+    share: (number, bytes) => `${nodes(number)} · ${bytes}`,
+    largest: (number) => `仅显示最大的 ${number} 个。`,
     go: "前往",
     ancestors: "节点的路径",
     ephemeral: "临时",
@@ -258,7 +267,8 @@ export const zh: Messages = {
     title: "搜索",
     scope: "搜索范围",
     scopes: { both: "名称和值", name: "名称", data: "值" },
-    narrow: "仅在所选节点之下",
+    narrow: (path) => `仅在 ${path} 之下`,
+    nothingYet: "目前尚未找到结果",
     results: "搜索结果",
     found: (number) => `${count(number)} 个结果`,
     nothing: "未找到结果",
@@ -316,6 +326,8 @@ export const zh: Messages = {
     done: "已创建。",
   },
   remove: {
+    takeNew: "同时删除其他人在此期间创建的节点",
+    unfinished: "你的删除未被确认完成。以下路径中可能缺少节点：",
     title: "删除",
     effect: (number) =>
       number === 1 ? "将删除 1 个节点。" : `将删除 ${nodes(number)}：此节点及其下的全部节点。`,
@@ -332,7 +344,7 @@ export const zh: Messages = {
   copy: {
     title: "复制",
     target: "新路径",
-    targetHint: "此节点的完整新路径，不能已存在。",
+    targetHint: "此节点的完整新路径，或仅填写新名称。该路径不能已存在。",
     effect: (number) => `将复制 ${nodes(number)}，包括值和 ACL。`,
     ephemerals: (number) => `将跳过 ${count(number)} 个临时节点。`,
     submit: (number) => `复制 ${nodes(number)}`,
@@ -358,6 +370,9 @@ export const zh: Messages = {
     done: (number) => `已导入 ${nodes(number)}。`,
   },
   history: {
+    hasNewer: "有更新的版本，刷新后可见。",
+    versionGone: "此链接指定的版本不在本服务器的历史中，可能已被清理。",
+    age: "最近",
     changes: "变更",
     versions: "版本",
     types: {
@@ -414,7 +429,7 @@ export const zh: Messages = {
     found: (number, writer, time) => `${writer} 于 ${time} 删除了 ${nodes(number)}。`,
     submit: (number) => `恢复 ${nodes(number)}`,
     done: (number) => `已恢复 ${nodes(number)}。`,
-    kept: (number) => `已存在的 ${nodes(number)}保持不变。`,
+    kept: "以下节点此后已被其他人写入，因此保持不变。可在“历史”中恢复并覆盖它们。",
   },
   load: {
     requests: "请求/秒",
@@ -427,6 +442,7 @@ export const zh: Messages = {
     ephemerals: "临时节点数",
   },
   clients: {
+    withConsoles: "包括控制台和 API 的会话",
     sort: "排序依据",
     rows: "行数",
     busiest: "负载排行",
@@ -464,10 +480,12 @@ export const zh: Messages = {
     },
     change: "修改阈值",
     threshold: "阈值（毫秒）",
-    thresholdHint: "对每台可连接的服务器生效，直至其重启。设为 0 则记录所有请求。",
+    thresholdHint: "也可带单位，例如 2s。对每台可连接的服务器生效，直至其重启。设为 0 则记录所有请求。",
     changed: (set, all) => `已在 ${all} 台服务器中的 ${set} 台上设置阈值。`,
   },
   limits: {
+    unmatched: "限额已保存，但当前连接的客户端都没有此身份。",
+    limitTenant: (name) => `限制 ${name}`,
     title: "限额",
     tenant: "适用于",
     set: "设置限额",

@@ -29,3 +29,8 @@ export function isWithin(path: string, root: string): boolean {
 export function normalize(typed: string): string {
   return `/${typed.split("/").filter(Boolean).join("/")}`;
 }
+
+/** As `normalize`, but a path without a slash at its start lies below `parent`. */
+export function resolve(parent: string, typed: string): string {
+  return normalize(typed.startsWith("/") ? typed : `${parent}/${typed}`);
+}

@@ -1,6 +1,6 @@
 import type { ComponentType } from "preact";
 import { useEffect, useErrorBoundary, useMemo, useRef } from "preact/hooks";
-import { authorization, linkProblem, linkSession } from "../api/credentials";
+import { authorization, dropRefusedPassword, linkSession, loginProblem } from "../api/credentials";
 import { ApiError, get } from "../api/http";
 import { dropEndedSession } from "../api/link";
 import { type QueryResult, useQuery } from "../api/query";
@@ -40,7 +40,7 @@ export function App() {
   useStore(theme);
   const current = useStore(route);
   const credentials = `${useStore(authorization)} ${useStore(linkSession)}`;
-  const problem = useStore(linkProblem);
+  const problem = useStore(loginProblem);
   const holdsText = useStore(mayLeave) !== undefined;
   const dialogOpen = useStore(signingIn);
   const polled = useQuery(
@@ -50,6 +50,7 @@ export function App() {
   );
   useEffect(() => {
     if (polled.error?.code === "session_ended") dropEndedSession();
+    if (polled.error?.code === "not_signed_in") dropRefusedPassword();
   }, [polled.error]);
   // No failed poll may remove the view, which can hold typed text.
   const known = useMemo<{ session?: Session }>(() => ({}), [credentials]);
@@ -79,7 +80,7 @@ export function App() {
           session={shown.current.session}
         />
       </main>
-      {dialogOpen && <SignInDialog onClose={() => signingIn.set(false)} />}
+      {dialogOpen && <SignInDialog session={session.data} onClose={() => signingIn.set(false)} />}
       <Announcement />
     </>
   );

@@ -69,6 +69,9 @@ export async function visitDialogs(page: Page, cluster: Cluster, visit: Visit): 
   };
 
   await select("/app");
+  await button(page, "Show sizes").click();
+  await expect(card(page, "Sizes")).toContainText("/app/billing");
+  await visit("state-sizes");
   for (const name of ["Sign in", "New child", "Import", "Delete"]) await open(name);
   for (const name of ["Copy", "Move"])
     await open(name, { prepare: () => dialog.getByLabel("New path").fill("/other").then(preview) });

@@ -7,6 +7,7 @@ import { Dialog } from "../../components/dialog";
 import { Notice } from "../../components/states";
 import { Name, Text } from "../../components/text";
 import { t } from "../../i18n";
+import { inLanguage } from "../../i18n/server";
 import { requestChange } from "./requests";
 
 /** Opens a dialog. The view holds it, so that a failed poll does not take typed text away. */
@@ -64,12 +65,13 @@ export function ChangeDialog(props: Props) {
 function Plan({ text }: { text: string }) {
   const element = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => element.current?.focus(), [text]);
+  const { text: translated, lang } = inLanguage(text);
   return (
     <div ref={element} class="plan" tabIndex={-1}>
       <Notice tone="warn">
         <strong>{t.access.plan}</strong>
-        <p lang="en">
-          <Text text={`${text.charAt(0).toUpperCase()}${text.slice(1)}.`} />
+        <p lang={lang}>
+          <Text text={lang === "en" ? `${text.charAt(0).toUpperCase()}${text.slice(1)}.` : translated} />
         </p>
       </Notice>
     </div>

@@ -4,6 +4,7 @@ import { Checkbox, Field, Select } from "../../components/controls";
 import { Notice } from "../../components/states";
 import { shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
+import { normalize } from "../../lib/paths";
 import { PERMISSIONS } from "../tree/acl";
 import { ChangeDialog } from "./change-dialog";
 import { Checkboxes } from "./checkboxes";
@@ -27,7 +28,7 @@ export function GrantRoleDialog({
   const [permissions, setPermissions] = useState<Permission[]>([]);
   const [capabilities, setCapabilities] = useState<Capability[]>([]);
   const isTaken = !role && roles.some((other) => other.name === name);
-  const grant = path ? { path, permissions: permissions.join("") || "none" } : {};
+  const grant = path ? { path: normalize(path.trim()), permissions: permissions.join("") || "none" } : {};
   const missing = CAPABILITIES.filter((capability) => !role?.capabilities.includes(capability));
   return (
     <ChangeDialog

@@ -1,7 +1,8 @@
 import { useState } from "preact/hooks";
-import { call } from "../../api/http";
-import { type QueryResult, useAction } from "../../api/query";
+import { call, get } from "../../api/http";
+import { type QueryResult, useAction, useQuery } from "../../api/query";
 import {
+  type Clients,
   LIMIT_KINDS,
   type Limit,
   type LimitKind,
@@ -50,7 +51,7 @@ export function LimitsCard({
   query: QueryResult<Limits>;
   onEdit: (tenant: Tenant) => void;
 }) {
-  const [removing, setRemoving] = useState<Tenant>();
+  const [removing, setRemoving] = useState<Limit>();
   const columns: Column<Limit>[] = [
     { title: t.limits.tenant, kind: "wide", cell: (limit) => <TenantName tenant={tenantOf(limit)} /> },
     ...LIMIT_KINDS.map(
@@ -64,7 +65,7 @@ export function LimitsCard({
           <ActionButton right="operate" onClick={() => onEdit(tenantOf(limit))}>
             {t.limits.edit}
           </ActionButton>
-          <ActionButton right="operate" class="danger" onClick={() => setRemoving(tenantOf(limit))}>
+          <ActionButton right="operate" class="danger" onClick={() => setRemoving(limit)}>
             {t.limits.remove}
           </ActionButton>
         </>
@@ -103,15 +104,35 @@ export function LimitsCard({
           </>
         )}
       </Loaded>
-      {removing && <RemoveDialog tenant={removing} onClose={closeDialog} />}
+      {removing && <RemoveDialog limit={removing} onClose={closeDialog} />}
     </Card>
   );
 }
 
-function RemoveDialog({ tenant, onClose }: { tenant: Tenant; onClose: () => void }) {
+/** Changes only the limits that are named, so that those which the user has not seen stay. */
+function change({ kind, name }: Tenant, limits: [LimitKind, string][]): Promise<unknown> {
+  return call("PUT", "limits", {
+    query: { merge: true },
+    body: { [kind]: name, ...Object.fromEntries(limits) },
+  });
+}
+
+/** Whether a connected client has the identity. If that is unknown, nothing is said against it. */
+async function isInUse(name: string): Promise<boolean> {
+  const clients = await get<Clients>("clients", { search: name, rows: 200 }).catch(() => undefined);
+  const matches = ({ identity }: { identity: string }) => identity === name || identity.endsWith(`:${name}`);
+  return clients?.identities.some(matches) ?? true;
+}
+
+function RemoveDialog({ limit, onClose }: { limit: Limit; onClose: () => void }) {
+  const tenant = tenantOf(limit);
   const action = useAction();
   const work = async () => {
-    await call("PUT", "limits", { body: { [tenant.kind]: tenant.name } });
+    const shown = LIMIT_KINDS.filter((kind) => limit[kind] !== undefined);
+    await change(
+      tenant,
+      shown.map((kind) => [kind, "off"]),
+    );
     announce(t.limits.removed);
     onClose();
   };
@@ -129,25 +150,31 @@ function RemoveDialog({ tenant, onClose }: { tenant: Tenant; onClose: () => void
   );
 }
 
-export function LimitDialog(props: { tenant: Tenant; limits: Limit[]; onClose: () => void }) {
+export function LimitDialog(props: { tenant: Tenant; onClose: () => void }) {
   const [{ kind, name }, setTenant] = useState(props.tenant);
   const [typed, setTyped] = useState<Partial<Record<LimitKind, string>>>({});
   const action = useAction();
-  // A request replaces all limits of its tenant, so the fields start with those that it has.
-  const existing = props.limits.find((limit) => limit[kind] === name);
-  const text = (limit: LimitKind) => typed[limit] ?? String(existing?.[limit] ?? "");
-  const given = LIMIT_KINDS.filter(text);
+  // A stored name is taken as it is, but a blank around a typed one is a slip.
+  const tenant = { kind, name: name === props.tenant.name ? name : name.trim() };
+  // Only the server knows which spellings mean the same tenant.
+  const stored = useQuery([kind, tenant.name], async (signal) =>
+    tenant.name ? get<Limits>("limits", { [kind]: tenant.name }, signal) : undefined,
+  );
+  const text = (limit: LimitKind) => typed[limit] ?? String(stored.data?.limits[0]?.[limit] ?? "");
+  const changed = LIMIT_KINDS.filter((limit) => typed[limit] !== undefined);
   const work = async () => {
-    const body = { [kind]: name, ...Object.fromEntries(given.map((limit) => [limit, Number(text(limit))])) };
-    await call("PUT", "limits", { body });
-    announce(t.limits.saved);
+    await change(
+      tenant,
+      changed.map((limit) => [limit, text(limit).trim() || "off"]),
+    );
+    announce(kind !== "identity" || (await isInUse(tenant.name)) ? t.limits.saved : t.limits.unmatched);
     props.onClose();
   };
   return (
     <Dialog
       title={t.limits.set}
       onClose={props.onClose}
-      submit={{ label: t.save, action, work, disabled: given.length === 0 }}
+      submit={{ label: t.save, action, work, disabled: changed.length === 0 }}
     >
       <div class="pair">
         <Select
@@ -168,8 +195,7 @@ export function LimitDialog(props: { tenant: Tenant; limits: Limit[]; onClose: (
             key={limit}
             label={t.load[limit]}
             value={text(limit)}
-            onInput={(value) => setTyped({ ...typed, [limit]: value.trim() })}
-            pattern="[0-9]{1,15}"
+            onInput={(value) => setTyped({ ...typed, [limit]: value })}
             placeholder={t.limits.unlimited}
           />
         ))}

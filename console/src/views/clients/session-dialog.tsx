@@ -8,9 +8,10 @@ import { Facts } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
 import { SCROLLABLE } from "../../components/scrollable";
 import { Loaded } from "../../components/states";
-import { Name, NodeLink } from "../../components/text";
+import { Name, NodeLink, shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
 import { count, figure } from "../../lib/format";
+import type { Tenant } from "./limits";
 
 export function endpointOf({ address, port }: Pick<ClientSession, "address" | "port">): string {
   return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
@@ -24,14 +25,23 @@ export function Identities({ identities }: { identities: string[] }) {
   );
 }
 
+/** A limit cannot name a session, which a client replaces at will. */
+function tenantsOf({ address, identities }: ClientSession): Tenant[] {
+  return [
+    ...identities.map((name): Tenant => ({ kind: "identity", name })),
+    { kind: "address", name: address },
+  ];
+}
+
 interface Props {
   session: string;
   /** Its row, if it is among the listed sessions. */
   listed: ClientSession | undefined;
+  onLimit: (tenant: Tenant) => void;
   onClose: () => void;
 }
 
-export function SessionDialog({ session, listed, onClose }: Props) {
+export function SessionDialog({ session, listed, onLimit, onClose }: Props) {
   const query = useQuery([session], (signal) =>
     get<{ ephemerals: string[]; ephemeral_count: number }>("client", { session }, signal),
   );
@@ -96,7 +106,13 @@ export function SessionDialog({ session, listed, onClose }: Props) {
           </>
         )}
       </Loaded>
-      <p>
+      <p class="row">
+        {listed &&
+          tenantsOf(listed).map((tenant) => (
+            <ActionButton key={tenant.name} right="operate" onClick={() => onLimit(tenant)}>
+              {t.limits.limitTenant(spelledOut(shortened(tenant.name)))}
+            </ActionButton>
+          ))}
         <ActionButton right="operate" onClick={() => setClosing(true)}>
           {t.clients.close}
         </ActionButton>

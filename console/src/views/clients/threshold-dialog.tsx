@@ -11,7 +11,8 @@ export function ThresholdDialog({ current, onClose }: { current?: number; onClos
   const [typed, setTyped] = useState(String(current ?? ""));
   const action = useAction();
   const work = async () => {
-    const { servers } = await call<SlowRequests>("PUT", "slow", { body: { threshold_ms: Number(typed) } });
+    const body = { threshold: /^\d+$/.test(typed) ? `${typed}ms` : typed };
+    const { servers } = await call<SlowRequests>("PUT", "slow", { body });
     announce(t.slow.changed(servers.filter(({ error }) => !error).length, servers.length));
     onClose();
   };
@@ -22,7 +23,6 @@ export function ThresholdDialog({ current, onClose }: { current?: number; onClos
         value={typed}
         onInput={(value) => setTyped(value.trim())}
         required
-        pattern="[0-9]{1,9}"
         hint={t.slow.thresholdHint}
       />
     </Dialog>

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { get } from "../../api/http";
 import { useQuery } from "../../api/query";
 import { type Clients, type Limits, TENANT_KINDS } from "../../api/types";
-import { Card, Choice, Facts, Select } from "../../components/controls";
+import { Card, Checkbox, Choice, Facts, Select } from "../../components/controls";
 import { FilterField } from "../../components/filter-field";
 import { Loaded, MissingServers } from "../../components/states";
 import { t } from "../../i18n";
@@ -37,6 +37,9 @@ export function ClientsView({ parameters }: { parameters: Parameters }) {
     setTenant(undefined);
     limits.reload();
   };
+  // Back must not open the dialog again.
+  const closeSession = () => amend({ session: undefined });
+  const [withConsoles, setWithConsoles] = useState(false);
 
   return (
     <>
@@ -69,8 +72,16 @@ export function ClientsView({ parameters }: { parameters: Parameters }) {
                 ])}
               />
             </div>
-            <Card title={t.columns.sessions}>
-              <Sessions sessions={data.sessions} parameters={parameters} />
+            <Card
+              title={t.columns.sessions}
+              actions={
+                <Checkbox label={t.clients.withConsoles} checked={withConsoles} onChange={setWithConsoles} />
+              }
+            >
+              <Sessions
+                sessions={data.sessions.filter((row) => withConsoles || !row.console)}
+                parameters={parameters}
+              />
               {data.sessions.length >= Number(asked) && (
                 <p class="muted small">{t.clients.firstRows(data.sessions.length)}</p>
               )}
@@ -93,12 +104,16 @@ export function ClientsView({ parameters }: { parameters: Parameters }) {
       </Loaded>
       {permitted && <SlowCard rows={rows} />}
       <LimitsCard query={limits} onEdit={setTenant} />
-      {tenant && <LimitDialog tenant={tenant} limits={limits.data?.limits ?? []} onClose={closeLimit} />}
+      {tenant && <LimitDialog tenant={tenant} onClose={closeLimit} />}
       {session && (clients.data || clients.error) && (
         <SessionDialog
           session={session}
           listed={clients.data?.sessions.find((row) => row.session === session)}
-          onClose={() => update({ session: undefined })}
+          onLimit={(tenant) => {
+            closeSession();
+            setTenant(tenant);
+          }}
+          onClose={closeSession}
         />
       )}
     </>

@@ -1,3 +1,4 @@
+import { useEffect } from "preact/hooks";
 import { get } from "../../api/http";
 import { useQuery } from "../../api/query";
 import type { Diagnosis, Finding } from "../../api/types";
@@ -7,11 +8,20 @@ import { Name, Text } from "../../components/text";
 import { t } from "../../i18n";
 import { timeOfDay } from "../../lib/format";
 
+const RECHECK_MS = 5000;
 const TONES: Record<Finding["weight"], Tone> = { broken: "bad", risk: "warn", hint: "neutral" };
 
-/** A diagnosis is costly. It is made when the view opens, on request, and when `situation` changes. */
+/**
+ * A diagnosis is costly. It is made when the view opens, on request, when `situation` changes, and again
+ * while something is broken.
+ */
 export function Doctor({ situation }: { situation: string }) {
   const query = useQuery([situation], (signal) => get<Diagnosis>("doctor", {}, signal));
+  const isBroken = query.data?.findings.some(({ weight }) => weight === "broken");
+  useEffect(() => {
+    const timer = isBroken ? setTimeout(query.reload, RECHECK_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [query.data]);
   const actions = query.data && (
     <>
       <span class="muted small">{t.doctor.checkedAt(timeOfDay(query.data.time))}</span>

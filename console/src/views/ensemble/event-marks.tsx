@@ -1,6 +1,7 @@
 import type { ServerEvent } from "../../api/types";
 import { shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
+import { inLanguage } from "../../i18n/server";
 import { count, timeOfDay } from "../../lib/format";
 import { TONE_OF_LEVEL } from "./events";
 
@@ -42,7 +43,10 @@ function worstLevel(events: ServerEvent[]): ServerEvent["level"] {
 function titleOf(events: ServerEvent[]): string {
   const lines = events
     .slice(0, MAX_TITLE_LINES)
-    .map(({ time, server, message }) => `${timeOfDay(time)} #${server} ${spelledOut(shortened(message))}`);
+    .map(
+      ({ time, server, message }) =>
+        `${timeOfDay(time)} #${server} ${spelledOut(shortened(inLanguage(message).text))}`,
+    );
   if (events.length > lines.length) lines.push(t.andMore(count(events.length - lines.length)));
   return lines.join("\n");
 }

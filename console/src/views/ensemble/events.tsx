@@ -2,9 +2,8 @@ import { useState } from "preact/hooks";
 import type { QueryResult } from "../../api/query";
 import type { Events, ServerEvent } from "../../api/types";
 import { Badge, Card, Checkbox, type Tone } from "../../components/controls";
-import { Loaded, MissingServers, Placeholder } from "../../components/states";
+import { Loaded, MissingServers, Placeholder, Translated } from "../../components/states";
 import { type Column, Table } from "../../components/table";
-import { Text } from "../../components/text";
 import { t } from "../../i18n";
 import { count, dateTime } from "../../lib/format";
 
@@ -32,9 +31,7 @@ export function EventsCard({ query }: { query: QueryResult<Events> }) {
       kind: "wide",
       cell: (event) => (
         <span class="message">
-          <span lang="en">
-            <Text text={event.message} />
-          </span>
+          <Translated text={event.message} />
           {event.count > 1 && <span class="muted"> {t.events.times(count(event.count))}</span>}
         </span>
       ),

@@ -11,12 +11,13 @@ import { href, type Parameters } from "../../router";
 import { ChangeBadge } from "./change-badge";
 import { Filters, filtersOf, isFiltered } from "./filters";
 import { usePage } from "./page";
+import type { Undeleting } from "./undelete-dialog";
 import { writerColumn } from "./writer";
 
 interface Props {
   path: string;
   parameters: Parameters;
-  onUndelete: (path: string) => void;
+  onUndelete: (undeleting: Undeleting) => void;
 }
 
 /** The feed pages only backwards, so the URL has the ends of all older pages up to the shown one, as `pages`. */
@@ -44,7 +45,7 @@ export function Changes({ path, parameters, onUndelete }: Props) {
       cell: (change) => (
         <>
           {change.type === "delete" && !change.cause && (
-            <ActionButton right="restore" onClick={() => onUndelete(change.path)}>
+            <ActionButton right="restore" onClick={() => onUndelete({ path: change.path, change })}>
               {t.undelete.title}
             </ActionButton>
           )}

@@ -15,8 +15,15 @@ export function isFiltered(parameters: Parameters): boolean {
   return Object.values(filtersOf(parameters)).some(Boolean);
 }
 
+/** A duration with a unit, as the commands take it: `5m`, `1h 30m`. */
+const AGE = "[0-9][0-9a-z. ]*[a-z]";
+
+function isAge(since: string | undefined): since is string {
+  return new RegExp(`^${AGE}$`).test(since ?? "");
+}
+
 function toLocal(time: string | undefined): string {
-  const epochMs = Date.parse(time ?? "");
+  const epochMs = !isAge(time) && Date.parse(time ?? "");
   return epochMs ? dateTime(epochMs).replace(" ", "T") : "";
 }
 
@@ -29,6 +36,7 @@ export function Filters({ path, parameters }: { path: string; parameters: Parame
   const id = useId();
   const [type, setType] = useState(parameters.type ?? "");
   const [user, setUser] = useState(parameters.user ?? "");
+  const [age, setAge] = useState(isAge(parameters.since) ? parameters.since : "");
   const submit = (event: Event) => {
     event.preventDefault();
     const times = new FormData(event.currentTarget as HTMLFormElement);
@@ -36,8 +44,8 @@ export function Filters({ path, parameters }: { path: string; parameters: Parame
     navigate("history", {
       path,
       type,
-      user,
-      since: toUtc(times.get("since")),
+      user: user.trim(),
+      since: age || toUtc(times.get("since")),
       until: toUtc(times.get("until"), 999),
     });
   };
@@ -58,6 +66,7 @@ export function Filters({ path, parameters }: { path: string; parameters: Parame
           />
         </div>
       ))}
+      <Field label={t.history.age} value={age} onInput={setAge} pattern={AGE} placeholder="5m" />
       <Select
         label={t.history.type}
         options={[{ value: "", label: t.history.anyType }, ...types]}

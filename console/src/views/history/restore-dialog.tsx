@@ -1,6 +1,6 @@
 import { useMemo } from "preact/hooks";
-import { decode, encode } from "../../api/data";
-import { call, get } from "../../api/http";
+import { decode } from "../../api/data";
+import { get } from "../../api/http";
 import { useAction, useQuery } from "../../api/query";
 import type { Change, Node } from "../../api/types";
 import { announce } from "../../components/announcement";
@@ -24,16 +24,15 @@ export function RestoreDialog({
   const { path, version = 0 } = change;
   const node = useQuery([path], (signal) => get<Node>("node", { path }, signal));
   const action = useAction();
-  const { newer, write } = useVersionedWrite(node.data);
+  const { newer, setValue } = useVersionedWrite(node.data);
   const current = newer ?? node.data;
   const before = useMemo(() => decode(current?.data), [current]);
   const after = useMemo(() => decode(change.data), [change]);
-  const work = () =>
-    write(async ({ stat }) => {
-      await call("PUT", "node", { query: { path }, body: { data: encode(after), version: stat.version } });
-      announce(t.restore.done(version));
-      onDone();
-    });
+  const work = async () => {
+    if (!(await setValue(after))) return;
+    announce(t.restore.done(version));
+    onDone();
+  };
   const label = newer ? t.editor.overwrite(newer.stat.version) : t.restore.submit(version);
   return (
     <Dialog

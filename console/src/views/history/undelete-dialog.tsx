@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
 import { ApiError, call } from "../../api/http";
 import { useAction, useQuery } from "../../api/query";
-import type { Deletion, UndeleteResult } from "../../api/types";
+import type { Change, Deletion, UndeleteResult } from "../../api/types";
 import { announce } from "../../components/announcement";
 import { Checkbox, Facts, Select } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
-import { SCROLLABLE } from "../../components/scrollable";
+import { PlannedPathLists } from "../../components/path-list";
 import { Loaded, Placeholder, ServerText, Warnings } from "../../components/states";
 import { Name } from "../../components/text";
 import { WarningsDialog } from "../../components/warnings-dialog";
@@ -22,14 +22,33 @@ interface Found {
   deletions: Deletion[];
 }
 
-async function find(path: string, overwrite: boolean, picked: string, signal: AbortSignal): Promise<Found> {
+export interface Undeleting {
+  path: string;
+  /** The row that was chosen, which belongs to one of the deletions. */
+  change?: Change;
+}
+
+function deletionOf(change: Change, deletions: Deletion[]): Deletion | undefined {
+  const zxid = BigInt(change.zxid);
+  const around = deletions.filter(({ id, last }) => BigInt(id) <= zxid && zxid <= BigInt(last));
+  return around.find(({ session }) => session === change.session) ?? around[0];
+}
+
+async function find(
+  { path, change }: Undeleting,
+  overwrite: boolean,
+  picked: string,
+  signal: AbortSignal,
+): Promise<Found> {
   const { deletions } = await call<Found>("POST", "undelete", { query: { path, list: true }, signal });
   deletions.reverse();
-  const query = { path, overwrite, deletion: picked || undefined, dry_run: true };
+  // The server refuses a zxid at which no deletion begins, and so never takes another one.
+  const deletion = picked || (change && (deletionOf(change, deletions)?.id ?? change.zxid));
+  const query = { path, overwrite, deletion, dry_run: true };
   try {
     return { deletions, plan: await call<UndeleteResult>("POST", "undelete", { query, signal }) };
   } catch (error) {
-    if (picked || deletions.length < 2 || ApiError.from(error).code !== "conflict") throw error;
+    if (deletion || deletions.length < 2 || ApiError.from(error).code !== "conflict") throw error;
     return { deletions };
   }
 }
@@ -39,23 +58,28 @@ function describe(deletion: Deletion): string {
 }
 
 /** Shows a dry run, and then undoes the deletion that it has shown. */
-export function UndeleteDialog({ path, onClose }: { path: string; onClose: () => void }) {
+export function UndeleteDialog({ path, change, onClose }: Undeleting & { onClose: () => void }) {
   const [overwrite, setOverwrite] = useState(false);
   const [picked, setPicked] = useState("");
   const [warnings, setWarnings] = useState<string[]>();
-  const found = useQuery([path, overwrite, picked], (signal) => find(path, overwrite, picked, signal));
+  const found = useQuery([path, overwrite, picked], (signal) =>
+    find({ path, change }, overwrite, picked, signal),
+  );
   const plan = found.data?.plan;
   const deletions = found.data?.deletions ?? [];
   const action = useAction();
   const work = async () => {
-    const result = await call<UndeleteResult>("POST", "undelete", {
-      query: {
-        path,
-        overwrite,
-        deletion: plan?.deletion.id,
-        partial: Boolean(plan?.warnings.length),
-        confirm: Boolean(plan?.opens.length),
-      },
+    const query = {
+      path,
+      overwrite,
+      deletion: plan?.deletion.id,
+      plan: plan?.plan,
+      partial: Boolean(plan?.warnings.length),
+      confirm: Boolean(plan?.opens.length),
+    };
+    const result = await call<UndeleteResult>("POST", "undelete", { query }).catch((error) => {
+      found.reload();
+      throw error;
     });
     announce(t.undelete.done(result.created + result.overwritten));
     if (result.warnings.length > 0) setWarnings(result.warnings);
@@ -99,23 +123,12 @@ export function UndeleteDialog({ path, onClose }: { path: string; onClose: () =>
 }
 
 function Plan({ plan }: { plan: UndeleteResult }) {
-  const paths = [...(plan.paths.created ?? []), ...(plan.paths.overwritten ?? [])];
-  const unlisted = plan.created + plan.overwritten - paths.length;
   const figures = FIGURES.filter((name) => name === "created" || plan[name] > 0);
   return (
     <>
       <p>{describe(plan.deletion)}</p>
       <Facts facts={figures.map((name) => [t.plan[name], count(plan[name])])} />
-      {paths.length > 0 && (
-        <ul class="paths" {...SCROLLABLE}>
-          {paths.map((path) => (
-            <li key={path}>
-              <Name text={path} />
-            </li>
-          ))}
-          {unlisted > 0 && <li class="muted">{t.andMore(count(unlisted))}</li>}
-        </ul>
-      )}
+      <PlannedPathLists plan={plan} />
       <Warnings warnings={[...plan.opens, ...plan.warnings]} />
     </>
   );

@@ -1,40 +1,48 @@
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { decode } from "../../api/data";
-import { readChanges } from "../../api/feed";
+import { get } from "../../api/http";
 import { useQuery } from "../../api/query";
-import type { Change } from "../../api/types";
+import type { Change, Node } from "../../api/types";
 import { ActionButton } from "../../components/action-button";
 import { Card } from "../../components/controls";
 import { Diff } from "../../components/diff";
-import { Loaded, Placeholder } from "../../components/states";
+import { Loaded, Notice, Placeholder, Unavailable } from "../../components/states";
 import { type Column, Table } from "../../components/table";
 import { Value } from "../../components/value";
 import { t } from "../../i18n";
 import { dateTime } from "../../lib/format";
-import { navigate, type Parameters } from "../../router";
+import { amend, href, navigate, type Parameters } from "../../router";
 import { ChangeBadge } from "./change-badge";
 import { RestoreDialog } from "./restore-dialog";
+import { hasValue, keyOf, readVersions, useVersion } from "./version-query";
 import { writerColumn } from "./writer";
 
 /** Each can have a megabyte. */
 const SHOWN = 100;
+const POLL_MS = 3000;
 
 type Side = "from" | "to";
 
-function hasValue({ type }: Change): boolean {
-  return type !== "delete" && type !== "setACL";
-}
-
-/** The URL has the positions of the compared versions as `from` and `to`; the default is the last two. */
+/** The URL names the compared versions as `from` and `to`, at first the last two, and an older page as `until`. */
 export function Versions({ path, parameters }: { path: string; parameters: Parameters }) {
-  const query = useQuery([path], (signal) =>
-    readChanges({ path, recursive: false, data: true, initial: true, last: SHOWN }, signal),
-  );
+  const { until } = parameters;
+  const query = useQuery([path, until], (signal) => readVersions(path, { last: SHOWN, until }, signal));
+  const present = useQuery([path], (signal) => get<Node>("node", { path }, signal), POLL_MS).data?.stat.mzxid;
   const changes = query.data?.changes ?? [];
   const values = changes.filter(hasValue);
-  const find = (side: Side) => values.find((change) => keyOf(change) === parameters[side]);
-  const to = find("to") ?? values.at(-1);
-  const from = find("from") ?? (to && values[values.indexOf(to) - 1]);
+  const latest = values.at(-1);
+  const linkedFrom = useVersion(path, parameters.from, query.data?.changes);
+  const linkedTo = useVersion(path, parameters.to, query.data?.changes);
+  const to = (parameters.to ? linkedTo.version : latest) ?? undefined;
+  const from = (parameters.from ? linkedFrom.version : to && values[values.indexOf(to) - 1]) ?? undefined;
+  const linkError = linkedFrom.error ?? linkedTo.error;
+  // A link must go on showing these versions when newer ones are written.
+  useEffect(() => {
+    const isNamed = parameters.to && (parameters.from || !from);
+    if (to && !isNamed && !query.loading)
+      amend({ from: parameters.from ?? (from && keyOf(from)), to: keyOf(to) });
+  }, [parameters, to, query.loading]);
+  const hasNewer = !until && present && latest && BigInt(present) > BigInt(latest.zxid);
   const before = useMemo(() => decode(from?.data), [from]);
   const after = useMemo(() => decode(to?.data), [to]);
   const [restoring, setRestoring] = useState<Change>();
@@ -43,6 +51,12 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
     query.reload();
     navigate("history", { path, tab: "versions" });
   };
+
+  const pageLink = (label: string, until: string | undefined) => (
+    <a class="button" href={href("history", { ...parameters, until })}>
+      {label}
+    </a>
+  );
 
   const chooser = (side: Side, chosen: Change | undefined): Column<Change> => ({
     title: t.history[side],
@@ -76,6 +90,11 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
           </button>
         }
       >
+        {hasNewer && <Notice>{t.history.hasNewer}</Notice>}
+        {(linkedFrom.version === null || linkedTo.version === null) && (
+          <Notice tone="warn">{t.history.versionGone}</Notice>
+        )}
+        {linkError && <Unavailable error={linkError} />}
         <Loaded query={query}>
           {() =>
             changes.length === 0 ? (
@@ -91,7 +110,10 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
                   rows={changes.toReversed()}
                   rowKey={keyOf}
                 />
-                {changes.length >= SHOWN && <p class="muted small">{t.history.latest(SHOWN)}</p>}
+                <p class="row">
+                  {until && pageLink(t.history.newest, undefined)}
+                  {changes.length >= SHOWN && pageLink(t.history.older, query.data?.start)}
+                </p>
               </>
             )
           }
@@ -109,7 +131,7 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
             actions={
               <ActionButton
                 right="write"
-                unavailable={to === changes.at(-1) && t.restore.latest}
+                unavailable={to === changes.at(-1) && to.zxid === present && t.restore.latest}
                 onClick={() => setRestoring(to)}
               >
                 {t.restore.title}
@@ -125,10 +147,6 @@ export function Versions({ path, parameters }: { path: string; parameters: Param
       )}
     </div>
   );
-}
-
-function keyOf(change: Change): string {
-  return change.type === "initial" ? "initial" : change.position;
 }
 
 function label(change: Change): string {

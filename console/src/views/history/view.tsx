@@ -5,17 +5,19 @@ import { PathForm } from "../../components/path-form";
 import { t } from "../../i18n";
 import { normalize } from "../../lib/paths";
 import { navigate, type Parameters } from "../../router";
+import { useSession } from "../../session";
 import { Changes } from "./changes";
 import { filtersOf } from "./filters";
-import { UndeleteDialog } from "./undelete-dialog";
+import { UndeleteDialog, type Undeleting } from "./undelete-dialog";
 import { Versions } from "./versions";
 
 const TABS = ["changes", "versions"] as const;
 
 export function HistoryView({ parameters }: { parameters: Parameters }) {
-  const path = normalize(parameters.path ?? "/");
+  const { home } = useSession();
+  const path = normalize(parameters.path ?? home);
   const tab = parameters.tab === "versions" ? "versions" : "changes";
-  const [undeleting, setUndeleting] = useState<string>();
+  const [undeleting, setUndeleting] = useState<Undeleting>();
   return (
     <>
       <div class="row toolbar">
@@ -31,7 +33,7 @@ export function HistoryView({ parameters }: { parameters: Parameters }) {
           path={path}
           onSubmit={(path) => navigate("history", { path, tab, ...filtersOf(parameters) })}
         />
-        <ActionButton right="restore" onClick={() => setUndeleting(path)}>
+        <ActionButton right="restore" onClick={() => setUndeleting({ path })}>
           {t.undelete.subtree}
         </ActionButton>
       </div>
@@ -40,7 +42,7 @@ export function HistoryView({ parameters }: { parameters: Parameters }) {
       ) : (
         <Versions path={path} parameters={parameters} />
       )}
-      {undeleting && <UndeleteDialog path={undeleting} onClose={() => setUndeleting(undefined)} />}
+      {undeleting && <UndeleteDialog {...undeleting} onClose={() => setUndeleting(undefined)} />}
     </>
   );
 }

@@ -11,6 +11,7 @@ import { t } from "../../i18n";
 import { count } from "../../lib/format";
 import { normalize } from "../../lib/paths";
 import { amend, navigate, type Parameters } from "../../router";
+import { useSession } from "../../session";
 import { LockGroup, ServiceGroup } from "./cards";
 import { filterAndSort, loadRecipes, SORTS, waitersOf, withPermanent } from "./recipes";
 
@@ -24,7 +25,8 @@ const COMMANDS = {
 };
 
 export function LocksView({ parameters }: { parameters: Parameters }) {
-  const path = normalize(parameters.path ?? "/");
+  const { home } = useSession();
+  const path = normalize(parameters.path ?? home);
   const sort = SORTS.find((known) => known === parameters.sort) ?? SORTS[0];
   const { filter = "" } = parameters;
   const live = useQuery([path], (signal) => loadRecipes(path, signal), POLL_MS);

@@ -1,9 +1,11 @@
 import { useId, useState } from "preact/hooks";
 import { call } from "../../api/http";
 import { useAction } from "../../api/query";
+import type { Node } from "../../api/types";
 import { announce } from "../../components/announcement";
 import { Badge, Checkbox } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
+import { PathList } from "../../components/path-list";
 import { Notice } from "../../components/states";
 import { Name } from "../../components/text";
 import { t } from "../../i18n";
@@ -68,29 +70,39 @@ export function AclField({ text, onInput }: { text: string; onInput: (text: stri
   );
 }
 
+interface Plan {
+  nodes: number;
+  paths?: string[];
+}
+
 export function AclDialog({ node, onClose, onDone }: NodeDialogProps) {
   const { path } = node;
   const original = node.acl.join("\n");
   const [text, setText] = useState(original);
   const action = useAction();
-  const { newer, write } = useVersionedWrite(node);
+  const { newer, isReplaced, write } = useVersionedWrite(node);
   const [recursive, setRecursive] = useState(false);
-  const [planned, setPlanned] = usePlan<number>([text, recursive, newer]);
+  const [planned, setPlanned] = usePlan<Plan>([text, recursive, newer]);
   const acl = entriesOf(text);
   const masked = isMasked(acl);
-  const work = () =>
-    write(async ({ stat }) => {
-      const query = recursive ? { path, recursive, dry_run: planned === undefined } : { path };
-      const { nodes } = await call<{ nodes: number }>("PUT", "acl", {
-        query,
-        body: { acl, version: stat.aversion },
-      });
-      if (query.dry_run) return setPlanned(nodes);
-      announce(recursive ? t.acl.done(nodes) : t.editor.saved);
-      onDone(path);
-    });
+  const isDryRun = recursive && planned === undefined;
+  const work = async () => {
+    let changed = 1;
+    const request = async ({ stat }: Node) => {
+      const query = recursive ? { path, recursive, dry_run: isDryRun } : { path };
+      const body = { acl, version: stat.aversion, czxid: stat.czxid };
+      const result = await call<Plan>("PUT", "acl", { query, body });
+      changed = result.nodes;
+      if (isDryRun) setPlanned(result);
+    };
+    // The top does not tell how far a recursive change has got.
+    const outcome = recursive ? undefined : (now: Node) => now.acl.join("\n") === acl.join("\n");
+    if (!(await write(request, outcome)) || isDryRun) return;
+    announce(recursive ? t.acl.done(changed) : t.editor.saved);
+    onDone(path);
+  };
   let label = newer ? t.editor.overwrite(newer.stat.aversion) : t.save;
-  if (recursive) label = planned === undefined ? t.plan.check : t.acl.submit(planned);
+  if (recursive) label = planned === undefined ? t.plan.check : t.acl.submit(planned.nodes);
   const effect = recursive ? t.acl.recursiveEffect : t.acl.effect;
   return (
     <Dialog
@@ -108,12 +120,18 @@ export function AclDialog({ node, onClose, onDone }: NodeDialogProps) {
         <Checkbox label={t.acl.recursive} checked={recursive} onChange={setRecursive} />
       )}
       <Notice tone="warn">{masked ? t.acl.masked : effect}</Notice>
-      {planned !== undefined && <p role="status">{t.acl.planned(planned)}</p>}
+      {planned && (
+        <div class="stack" role="status">
+          <p>{t.acl.planned(planned.nodes)}</p>
+          <PathList paths={planned.paths} total={planned.nodes} />
+        </div>
+      )}
       {action.error && action.error.done > 0 && (
         <Notice tone="warn">{t.acl.partial(action.error.done)}</Notice>
       )}
       {newer && (
         <>
+          {isReplaced && <p>{t.tree.replaced}</p>}
           <Notice tone="bad">{t.acl.conflict}</Notice>
           <AclList acl={newer.acl} />
         </>

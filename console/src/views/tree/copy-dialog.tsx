@@ -5,11 +5,12 @@ import type { CopyResult } from "../../api/types";
 import { announce } from "../../components/announcement";
 import { Field } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
+import { PathList } from "../../components/path-list";
 import { Warnings } from "../../components/states";
 import { Name } from "../../components/text";
 import { WarningsDialog } from "../../components/warnings-dialog";
 import { t } from "../../i18n";
-import { normalize } from "../../lib/paths";
+import { parentOf, resolve } from "../../lib/paths";
 import { usePlan } from "./plan";
 import type { NodeDialogProps } from "./versioned";
 
@@ -18,12 +19,13 @@ export function CopyDialog({ kind, node, onClose, onDone }: NodeDialogProps & { 
   const { path } = node;
   const texts = t[kind];
   const [target, setTarget] = useState(path);
-  const to = normalize(target);
+  const to = resolve(parentOf(path), target.trim());
   const [plan, setPlan] = usePlan<CopyResult>([to]);
   const [warnings, setWarnings] = useState<string[]>();
   const action = useAction();
   const work = async () => {
-    const query = { path, to, dry_run: !plan, confirm: Boolean(plan?.warnings.length) };
+    const confirm = Boolean(plan?.warnings.length);
+    const query = { path, to, czxid: node.stat.czxid, dry_run: !plan, confirm };
     const result = await call<CopyResult>("POST", kind, { query });
     if (!plan) return setPlan(result);
     announce(texts.done(result.nodes));
@@ -46,6 +48,7 @@ export function CopyDialog({ kind, node, onClose, onDone }: NodeDialogProps & { 
       {plan && (
         <div class="stack" role="status">
           <p>{texts.effect(plan.nodes)}</p>
+          <PathList paths={plan.paths} total={plan.nodes} />
           {plan.ephemerals > 0 && <p>{t.copy.ephemerals(plan.ephemerals)}</p>}
           <Warnings warnings={plan.warnings} />
         </div>

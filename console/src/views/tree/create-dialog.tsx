@@ -23,13 +23,15 @@ export function CreateDialog({ node, onClose, onDone }: NodeDialogProps) {
   const value = useDraft(() => new Uint8Array());
   const action = useAction();
   const work = async () => {
+    // A sequential node may have no name but its number.
+    const relative = name.replace(mode === "sequential" ? /^\/+/ : /^\/+|\/+$/g, "");
     const body = {
       data: encode(value.bytes ?? null),
       acl: entriesOf(acl),
       mode,
-      parents: name.includes("/"),
+      parents: relative.includes("/"),
     };
-    const query = { path: childOf(node.path, name.replace(/^\/+/, "")) };
+    const query = { path: childOf(node.path, relative) };
     const created = await call<{ path: string }>("POST", "node", { query, body });
     announce(t.create.done);
     onDone(created.path);
@@ -38,7 +40,7 @@ export function CreateDialog({ node, onClose, onDone }: NodeDialogProps) {
     <Dialog
       wide
       title={t.create.title}
-      unsaved={value.touched}
+      unsaved={value.touched || name !== ""}
       onClose={onClose}
       submit={{ label: t.create.submit, action, work, disabled: value.bytes === undefined }}
     >

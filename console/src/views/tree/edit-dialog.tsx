@@ -1,6 +1,5 @@
 import { useMemo } from "preact/hooks";
-import { decode, encode } from "../../api/data";
-import { call } from "../../api/http";
+import { decode } from "../../api/data";
 import { useAction } from "../../api/query";
 import { announce } from "../../components/announcement";
 import { Dialog } from "../../components/dialog";
@@ -16,17 +15,13 @@ export function EditDialog({ node, onClose, onDone }: NodeDialogProps) {
   const original = useMemo(() => decode(node.data), [node]);
   const value = useDraft(() => original);
   const action = useAction();
-  const { newer, write } = useVersionedWrite(node);
+  const { newer, isReplaced, setValue } = useVersionedWrite(node);
   const theirs = useMemo(() => decode(newer?.data), [newer]);
-  const work = () =>
-    write(async ({ stat }) => {
-      await call("PUT", "node", {
-        query: { path },
-        body: { data: encode(value.bytes ?? null), version: stat.version },
-      });
-      announce(t.editor.saved);
-      onDone(path);
-    });
+  const work = async () => {
+    if (!(await setValue(value.bytes ?? null))) return;
+    announce(t.editor.saved);
+    onDone(path);
+  };
   const label = newer ? t.editor.overwrite(newer.stat.version) : t.save;
   return (
     <Dialog
@@ -42,6 +37,7 @@ export function EditDialog({ node, onClose, onDone }: NodeDialogProps) {
       <Editor {...value} />
       {newer && (
         <>
+          {isReplaced && <p>{t.tree.replaced}</p>}
           <Notice tone="bad">{t.editor.conflict(newer.stat.version)}</Notice>
           <Diff before={original} after={theirs} />
         </>

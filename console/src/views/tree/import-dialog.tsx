@@ -1,15 +1,17 @@
-import { useId, useState } from "preact/hooks";
+import { useId, useRef, useState } from "preact/hooks";
 import { ApiError, call } from "../../api/http";
 import { useAction } from "../../api/query";
 import type { ImportResult } from "../../api/types";
 import { announce } from "../../components/announcement";
 import { Checkbox, Facts, Field } from "../../components/controls";
 import { Dialog } from "../../components/dialog";
+import { PlannedPathLists } from "../../components/path-list";
 import { Warnings } from "../../components/states";
 import { WarningsDialog } from "../../components/warnings-dialog";
 import { t } from "../../i18n";
 import { count } from "../../lib/format";
-import { normalize } from "../../lib/paths";
+import { resolve } from "../../lib/paths";
+import { usualTarget } from "./export-file";
 import { usePlan } from "./plan";
 import type { NodeDialogProps } from "./versioned";
 
@@ -20,21 +22,31 @@ export function ImportDialog({ node, onClose, onDone }: NodeDialogProps) {
     target: node.path,
     overwrite: false,
   });
+  const hasTypedTarget = useRef(false);
+  const choose = async (file: File | undefined) => {
+    const target = file && !hasTypedTarget.current ? await usualTarget(file, node.path) : undefined;
+    setForm((old) => ({ ...old, file, target: target ?? old.target }));
+  };
+  const setTarget = (target: string) => {
+    hasTypedTarget.current = true;
+    setForm({ ...form, target });
+  };
   const [plan, setPlan] = usePlan<ImportResult>([form]);
   const [warnings, setWarnings] = useState<string[]>();
   const action = useAction();
-  const path = normalize(form.target);
+  const path = resolve(node.path, form.target.trim());
 
   const work = async () => {
     const confirm = Boolean(plan?.warnings.length);
-    const query = { path, overwrite: form.overwrite, dry_run: !plan, confirm };
+    const query = { path, overwrite: form.overwrite, dry_run: !plan, confirm, plan: plan?.plan };
     try {
       const result = await call<ImportResult>("POST", "import", { query, body: form.file });
       if (!plan) return setPlan(result);
       announce(t.importing.done(result.created + result.overwritten));
       onDone(path);
     } catch (error) {
-      const { warnings } = ApiError.from(error);
+      const { code, warnings } = ApiError.from(error);
+      if (code === "version_conflict") setPlan(undefined);
       if (warnings.length === 0) throw error;
       setWarnings(warnings);
     }
@@ -65,17 +77,13 @@ export function ImportDialog({ node, onClose, onDone }: NodeDialogProps) {
     >
       <div class="field">
         <label for={id}>{t.importing.file}</label>
-        <input
-          id={id}
-          type="file"
-          onChange={(event) => setForm({ ...form, file: event.currentTarget.files?.[0] })}
-        />
+        <input id={id} type="file" onChange={(event) => choose(event.currentTarget.files?.[0])} />
         <small>{t.importing.fileHint}</small>
       </div>
       <Field
         label={t.importing.target}
         value={form.target}
-        onInput={(target) => setForm({ ...form, target })}
+        onInput={setTarget}
         required
         hint={t.importing.targetHint}
       />
@@ -92,6 +100,7 @@ export function ImportDialog({ node, onClose, onDone }: NodeDialogProps) {
               count(plan[name]),
             ])}
           />
+          <PlannedPathLists plan={plan} />
           <Warnings warnings={plan.warnings} />
         </>
       )}

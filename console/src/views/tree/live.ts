@@ -9,6 +9,9 @@ import type { TreeModel } from "./model";
 /** The shortest pauses between two refreshes of what has changed, and of everything. */
 const PAUSE_MS = 1000;
 const FULL_PAUSE_MS = 5000;
+/** The feed leaves out a change that takes the user's access away, so only reading again shows it. */
+const RECHECK_MS = 3000;
+const RECHECKS_PER_FULL_REFRESH = 5;
 
 /** Keeps the tree and the selected node current: by the change feed, or by polling if that is disabled. */
 export function useLiveTree(
@@ -49,6 +52,13 @@ export function useLiveTree(
       if (!timer) refresh();
     };
 
+    let rechecks = 0;
+    const recheck = setInterval(() => {
+      due.node = true;
+      due.everything ||= ++rechecks % RECHECKS_PER_FULL_REFRESH === 0;
+      if (!timer) refresh();
+    }, RECHECK_MS);
+
     if (!history) gap();
     const stop =
       history &&
@@ -69,6 +79,7 @@ export function useLiveTree(
       );
     return () => {
       clearTimeout(timer);
+      clearInterval(recheck);
       if (stop) stop();
     };
   }, [model, root, history, shown]);

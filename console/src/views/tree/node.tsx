@@ -16,6 +16,7 @@ import { isWithin, lineage, nameOf } from "../../lib/paths";
 import { href } from "../../router";
 import { useRestriction } from "../../session";
 import { AclList } from "./acl";
+import { withOrigin } from "./export-file";
 
 export type Task = "create" | "edit" | "acl" | "delete" | "import" | "copy" | "move";
 
@@ -62,7 +63,7 @@ function Details({ node, onTask }: { node: Node; onTask: (task: Task) => void })
   const exportSubtree = async () => {
     const response = await send("GET", "export", { query: { path } });
     const file = await response.blob().catch(() => Promise.reject(new ApiError("incomplete", "")));
-    download(file, `${name}.jsonl`);
+    download(withOrigin(file, path), `${name}.jsonl`);
   };
   const builtIn = path === "/" || (isWithin(path, "/zookeeper") && stat.czxid === "0x0");
   const childless = Boolean(stat.ephemeral_owner) && t.tree.noChildren;

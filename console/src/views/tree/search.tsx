@@ -1,18 +1,25 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { Match, Step } from "../../api/types";
+import { get } from "../../api/http";
+import { useQuery } from "../../api/query";
+import type { Match, Node, Step } from "../../api/types";
 import { useWalk } from "../../api/walk";
 import { Checkbox } from "../../components/controls";
 import { Icon } from "../../components/icon";
 import { Loaded, Placeholder, WalkProgress } from "../../components/states";
-import { Name } from "../../components/text";
+import { Name, shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
+import { normalize } from "../../lib/paths";
 import { href, navigate, type Parameters } from "../../router";
+import { useSession } from "../../session";
 
 const SCOPES = ["both", "name", "data"] as const;
 const ENOUGH_MATCHES = 100;
 
 /** A search is in the URL: its text as `q`, what it looks at as `in`, and its subtree as `below`. */
-export function SearchForm({ parameters, selected }: { parameters: Parameters; selected: string }) {
+export function SearchForm(props: { parameters: Parameters; selected: string; onSearch: () => void }) {
+  const { parameters, selected, onSearch } = props;
+  // Looking at a result does not move the search there.
+  const below = parameters.below ?? selected;
   const [text, setText] = useState("");
   const [scope, setScope] = useState("both");
   const [narrow, setNarrow] = useState(false);
@@ -24,9 +31,10 @@ export function SearchForm({ parameters, selected }: { parameters: Parameters; s
   const submit = (event: Event) => {
     event.preventDefault();
     const search = text
-      ? { q: text, in: scope === "both" ? undefined : scope, below: narrow ? selected : undefined }
+      ? { q: text, in: scope === "both" ? undefined : scope, below: narrow ? below : undefined }
       : {};
     navigate("tree", { path: selected, ...search });
+    onSearch();
   };
   return (
     <search>
@@ -55,8 +63,12 @@ export function SearchForm({ parameters, selected }: { parameters: Parameters; s
             <Icon name="search" />
           </button>
         </div>
-        {text && selected !== "/" && (
-          <Checkbox label={t.search.narrow} checked={narrow} onChange={setNarrow} />
+        {text && below !== "/" && (
+          <Checkbox
+            label={t.search.narrow(spelledOut(shortened(below)))}
+            checked={narrow}
+            onChange={setNarrow}
+          />
         )}
       </form>
     </search>
@@ -64,15 +76,25 @@ export function SearchForm({ parameters, selected }: { parameters: Parameters; s
 }
 
 export function SearchResults({ parameters, selected }: { parameters: Parameters; selected: string }) {
+  const { home } = useSession();
+  const text = parameters.q?.trim() ?? "";
+  const isPath = text.startsWith("/") && parameters.in !== "data";
   const query = {
-    path: parameters.below ?? "/",
-    name: parameters.in === "data" ? undefined : parameters.q,
+    path: parameters.below ?? home,
+    name: parameters.in === "data" ? undefined : text || parameters.q,
     data: parameters.in === "name" ? undefined : parameters.q,
   };
   const result = useWalk<Step & { matches: Match[] }>("search", query, {
     enough: (steps) => steps.flatMap((step) => step.matches).length >= ENOUGH_MATCHES,
   });
-  const matches = result.data?.steps.flatMap((step) => step.matches) ?? [];
+  // A walk through a large tree may pause long before it reaches a node whose path was pasted.
+  const named = useQuery([isPath, text], async (signal) =>
+    isPath ? get<Node>("node", { path: normalize(text) }, signal) : undefined,
+  ).data?.path;
+  const walked = result.data?.steps.flatMap((step) => step.matches) ?? [];
+  const matches: Match[] = named
+    ? [{ path: named, in: "name", excerpt: null }, ...walked.filter(({ path }) => path !== named)]
+    : walked;
   return (
     <section class="stack results" aria-label={t.search.results}>
       <p class="row spread small">
@@ -85,7 +107,9 @@ export function SearchResults({ parameters, selected }: { parameters: Parameters
       <Loaded query={result}>
         {(walk) => (
           <>
-            {matches.length === 0 && <Placeholder icon="search" title={t.search.nothing} />}
+            {matches.length === 0 && (
+              <Placeholder icon="search" title={walk.complete ? t.search.nothing : t.search.nothingYet} />
+            )}
             <ul>
               {matches.map(({ path, in: place, excerpt }) => (
                 <li key={path}>

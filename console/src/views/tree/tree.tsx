@@ -1,10 +1,11 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Share } from "../../api/types";
 import { Badge } from "../../components/controls";
 import { Icon } from "../../components/icon";
 import { explain } from "../../components/states";
 import { Name, shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
-import { count } from "../../lib/format";
+import { count, size } from "../../lib/format";
 import { parentOf } from "../../lib/paths";
 import { useStore } from "../../lib/store";
 import { PAGE, type TreeModel } from "./model";
@@ -15,11 +16,13 @@ const TYPE_AHEAD_MS = 700;
 interface Props {
   model: TreeModel;
   selected: string;
+  /** By path, for the nodes whose sizes were asked for. */
+  shares: Map<string, Share>;
   onSelect: (path: string) => void;
 }
 
 /** The tree pattern of WAI-ARIA. The tree keeps the focus and points at a row, which may vanish at any time. */
-export function Tree({ model, selected, onSelect }: Props) {
+export function Tree({ model, selected, shares, onSelect }: Props) {
   useStore(model);
   const element = useRef<HTMLDivElement>(null);
   const typed = useRef({ text: "", at: 0 });
@@ -104,7 +107,14 @@ export function Tree({ model, selected, onSelect }: Props) {
       onClick={onClick}
     >
       {rows.map((row, index) => (
-        <Item key={row.key} row={row} index={index} focused={index === at} selected={row.key === selected} />
+        <Item
+          key={row.key}
+          row={row}
+          index={index}
+          focused={index === at}
+          selected={row.key === selected}
+          share={shares.get(row.key)}
+        />
       ))}
     </div>
   );
@@ -115,11 +125,13 @@ function Item({
   index,
   focused,
   selected,
+  share,
 }: {
   row: Row;
   index: number;
   focused: boolean;
   selected: boolean;
+  share: Share | undefined;
 }) {
   const node = row.kind === "node" ? row : undefined;
   const name = node && spelledOut(shortened(node.child.name));
@@ -142,7 +154,8 @@ function Item({
       <span class="toggle">{node?.expanded !== undefined && <Icon name="chevron" />}</span>
       {node && <Name text={node.child.name} />}
       {node?.child.ephemeral && <Badge tone="accent">{t.tree.ephemeral}</Badge>}
-      {Boolean(node?.child.children) && <span class="children">{count(node?.child.children)}</span>}
+      {share && <span class="children">{t.tree.share(share.nodes, size(share.bytes))}</span>}
+      {!share && Boolean(node?.child.children) && <span class="children">{count(node?.child.children)}</span>}
       {row.kind === "loading" && t.loading}
       {row.kind === "error" && explain(row.error)[0]}
       {row.kind === "unmatched" && t.tree.unmatched}

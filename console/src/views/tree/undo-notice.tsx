@@ -1,12 +1,14 @@
 import { useState } from "preact/hooks";
 import { useAction } from "../../api/query";
 import { announce } from "../../components/announcement";
+import { Dialog } from "../../components/dialog";
 import { Icon } from "../../components/icon";
-import { Failure, Notice } from "../../components/states";
+import { PathList } from "../../components/path-list";
+import { Failure, Notice, Warnings } from "../../components/states";
 import { Name } from "../../components/text";
 import { WarningsDialog } from "../../components/warnings-dialog";
 import { t } from "../../i18n";
-import { type Deleted, undo } from "./undo";
+import { type Deleted, type Undone, undo } from "./undo";
 
 interface Props {
   deleted: Deleted;
@@ -18,28 +20,37 @@ interface Props {
 export function UndoNotice({ deleted, onRestored, onClose }: Props) {
   const { path } = deleted.node;
   const action = useAction();
-  const [warnings, setWarnings] = useState<string[]>();
+  const [undone, setUndone] = useState<Undone>();
   const work = async () => {
-    const { created, kept, warnings } = await undo(deleted);
-    announce(t.undelete.done(created) + (kept > 0 ? t.sentenceGap + t.undelete.kept(kept) : ""));
-    if (warnings.length > 0) setWarnings(warnings);
+    const result = await undo(deleted, undone?.opens ?? []);
+    const { restored, kept, warnings, opens } = result;
+    if (opens.length === 0) announce(t.undelete.done(restored));
+    if (opens.length + kept.length + warnings.length > 0) setUndone(result);
     else onRestored(path);
   };
-  if (warnings)
+  if (undone?.opens.length) {
+    const submit = { label: t.remove.undo, action, work, danger: true };
     return (
-      <WarningsDialog
-        title={t.remove.undo}
-        path={path}
-        warnings={warnings}
-        onClose={() => onRestored(path)}
-      />
+      <Dialog title={t.remove.undo} submit={submit} onClose={() => setUndone(undefined)}>
+        <Warnings warnings={undone.opens} />
+      </Dialog>
     );
+  }
+  if (undone) {
+    const { kept, warnings } = undone;
+    return (
+      <WarningsDialog title={t.remove.undo} path={path} warnings={warnings} onClose={() => onRestored(path)}>
+        {kept.length > 0 && <p>{t.undelete.kept}</p>}
+        <PathList paths={kept} total={kept.length} />
+      </WarningsDialog>
+    );
+  }
   return (
     <>
       <Notice tone="accent">
         <div class="row spread">
           <p>
-            {t.remove.deleted} <Name text={path} />
+            {deleted.complete ? t.remove.deleted : t.remove.unfinished} <Name text={path} />
           </p>
           <div class="row">
             <button type="button" aria-busy={action.busy} onClick={() => action.busy || action.run(work)}>

@@ -1,24 +1,48 @@
-import { useState } from "preact/hooks";
-import { ApiError, get } from "../../api/http";
+import { useRef, useState } from "preact/hooks";
+import { decode, encode } from "../../api/data";
+import { ApiError, call, get } from "../../api/http";
 import type { Node } from "../../api/types";
 import type { Deleted } from "./undo";
 
+type Request = (base: Node) => Promise<unknown>;
+/** Whether a node is as a request would leave it. */
+type Outcome = (node: Node) => boolean;
+
 /**
- * Writes with a version check. After a conflict, `newer` is the node as somebody else has left it, and the next
- * write is checked against that.
+ * Writes to the node that the user has seen. After a conflict, `newer` is the node as somebody else has left it,
+ * and the next write is checked against that. `write` returns whether the node is now as it was asked for.
  */
 export function useVersionedWrite(node: Node | undefined) {
   const [newer, setNewer] = useState<Node>();
-  const write = async (request: (base: Node) => Promise<unknown>) => {
-    if (!node) return;
+  // What a write whose answer was lost has done is no conflict.
+  const unanswered = useRef<Outcome[]>([]);
+  const writeTo = async (base: Node, request: Request, outcome?: Outcome): Promise<boolean> => {
     try {
-      await request(newer ?? node);
-    } catch (error) {
-      if (ApiError.from(error).code !== "version_conflict") throw error;
-      setNewer(await get<Node>("node", { path: node.path }));
+      await request(base);
+      return true;
+    } catch (thrown) {
+      const error = ApiError.from(thrown);
+      if (error.outcomeUnknown && outcome) unanswered.current.push(outcome);
+      if (error.code !== "version_conflict") throw error;
     }
+    const now = await get<Node>("node", { path: base.path });
+    const isOwn = now.stat.czxid === base.stat.czxid && unanswered.current.splice(0).some((own) => own(now));
+    if (isOwn) return outcome?.(now) || writeTo(now, request, outcome);
+    setNewer(now);
+    return false;
   };
-  return { newer, write };
+  const write = async (request: Request, outcome?: Outcome) =>
+    node ? writeTo(newer ?? node, request, outcome) : false;
+  const setValue = (bytes: Uint8Array | null) => {
+    const data = encode(bytes);
+    return write(
+      ({ path, stat: { version, mzxid } }) =>
+        call("PUT", "node", { query: { path }, body: { data, version, mzxid } }),
+      (now) => JSON.stringify(encode(decode(now.data))) === JSON.stringify(data),
+    );
+  };
+  const isReplaced = Boolean(newer && newer.stat.czxid !== node?.stat.czxid);
+  return { newer, isReplaced, write, setValue };
 }
 
 export interface NodeDialogProps {
@@ -26,5 +50,7 @@ export interface NodeDialogProps {
   node: Node;
   onClose: () => void;
   /** The tree has changed; the path is the node to show now. */
-  onDone: (path: string, deleted?: Deleted) => void;
+  onDone: (path: string) => void;
+  /** Nodes were deleted, or may have been. */
+  onDeleted: (deleted: Deleted) => void;
 }

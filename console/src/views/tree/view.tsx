@@ -10,6 +10,7 @@ import { shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
 import { isWithin, nameOf, normalize, parentOf } from "../../lib/paths";
 import { amend, navigate, type Parameters } from "../../router";
+import { useSession } from "../../session";
 import { AclDialog } from "./acl";
 import { CopyDialog } from "./copy-dialog";
 import { CreateDialog } from "./create-dialog";
@@ -20,8 +21,9 @@ import { useLiveTree } from "./live";
 import { TreeModel } from "./model";
 import { NodePanel, type Task } from "./node";
 import { SearchForm, SearchResults } from "./search";
+import { SizesCard, useSizes } from "./sizes";
 import { Tree } from "./tree";
-import { canUndo, type Deleted } from "./undo";
+import { canUndo, continuing, type Deleted } from "./undo";
 import { UndoNotice } from "./undo-notice";
 import type { NodeDialogProps } from "./versioned";
 
@@ -36,7 +38,8 @@ const DIALOGS: Record<Task, ComponentType<NodeDialogProps>> = {
 };
 
 export function TreeView({ parameters }: { parameters: Parameters }) {
-  const path = normalize(parameters.path ?? "/");
+  const { home } = useSession();
+  const path = normalize(parameters.path ?? home);
   const [model] = useState(() => new TreeModel());
   const node = useQuery([path], (signal) => get<Node>("node", { path }, signal));
   // The filter stays with its node, `of`, while the user looks at the matches. A leaf's siblings are filtered.
@@ -53,10 +56,12 @@ export function TreeView({ parameters }: { parameters: Parameters }) {
   const [open, setOpen] = useState<{ task: Task; node: Node }>();
   const OpenDialog = open && DIALOGS[open.task];
   const [deleted, setDeleted] = useState<Deleted>();
+  const [searches, setSearches] = useState(0);
+  const [sized, setSized] = useState<string>();
+  const sizes = useSizes(sized);
   const select = (target: string) =>
     navigate("tree", { path: target, ...(filter && isWithin(target, filtered) && { filter, of: filtered }) });
-  const onDone = (target: string, removed?: Deleted) => {
-    if (removed) setDeleted(removed);
+  const onDone = (target: string) => {
     setOpen(undefined);
     model.refresh(model.expanded);
     if (target === path) node.reload();
@@ -70,9 +75,9 @@ export function TreeView({ parameters }: { parameters: Parameters }) {
   return (
     <div class="split">
       <div class="card browser">
-        <SearchForm parameters={parameters} selected={path} />
+        <SearchForm parameters={parameters} selected={path} onSearch={() => setSearches(searches + 1)} />
         {parameters.q ? (
-          <SearchResults parameters={parameters} selected={path} />
+          <SearchResults key={searches} parameters={parameters} selected={path} />
         ) : (
           <>
             <PathForm label={t.columns.path} button={t.tree.go} path={path} onSubmit={select} />
@@ -81,12 +86,15 @@ export function TreeView({ parameters }: { parameters: Parameters }) {
               value={filter}
               onChange={(text) => amend({ filter: text, of: text && filtered })}
             />
-            <Tree model={model} selected={path} onSelect={select} />
+            <Tree model={model} selected={path} shares={sizes.shares} onSelect={select} />
           </>
         )}
         <p class="row muted small">
           {feed ? <FeedBadge state={feed} /> : t.tree.polling}
           {model.listing(filtered)?.value.data?.order === "creation" && <span>{t.tree.creationOrder}</span>}
+          <button type="button" onClick={() => setSized(sized === path ? undefined : path)}>
+            {sized === path ? t.tree.hideSizes : t.tree.showSizes}
+          </button>
         </p>
       </div>
       <div class="stack">
@@ -98,9 +106,17 @@ export function TreeView({ parameters }: { parameters: Parameters }) {
             onClose={() => setDeleted(undefined)}
           />
         )}
+        {sized === path && <SizesCard {...sizes} />}
         <NodePanel path={path} query={node} onTask={(task, node) => setOpen({ task, node })} />
       </div>
-      {OpenDialog && <OpenDialog node={open.node} onClose={() => setOpen(undefined)} onDone={onDone} />}
+      {OpenDialog && (
+        <OpenDialog
+          node={open.node}
+          onClose={() => setOpen(undefined)}
+          onDone={onDone}
+          onDeleted={(next) => setDeleted((earlier) => continuing(earlier, next))}
+        />
+      )}
     </div>
   );
 }

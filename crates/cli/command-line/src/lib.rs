@@ -28,6 +28,9 @@ pub use connection::{CLEANUP_TIMEOUT, Connection, outage};
 pub use folders::state_dir;
 pub use grants::Grants;
 pub use input::{check_piped_value, literal_value, oversize_hint, read_value};
+pub use ops::values::{
+    count, duration, duration_with_unit, positive_count, positive_duration, size,
+};
 pub use ops::{
     Failure, FailureKind, Moment, closest_name, complete_path, escape_controls, exit_code,
     lenient_znode_path, time_text, znode_path,
@@ -37,9 +40,7 @@ pub use progress::Progress;
 pub use runtime::block_on;
 pub use tls_probe::speaks_tls;
 pub use usage::exit_with_usage;
-pub use values::{
-    count, duration, duration_with_unit, local_dir, positive_count, positive_duration, size,
-};
+pub use values::local_dir;
 
 /// The exit code of a command, or why it failed.
 pub type Outcome = Result<u8, Failure>;

@@ -1,6 +1,6 @@
 //! Who causes the load on a server. Readers ignore unknown fields and assume missing ones.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -99,6 +99,9 @@ pub struct Client {
     pub port: u16,
     /// Such as `digest:alice`; never a password or its digest.
     pub identities: Vec<String>,
+    /// The server has opened it for a caller of the console or its API.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub console: bool,
 }
 
 /// The load of a session.
@@ -157,13 +160,16 @@ impl Load {
         self.paths.extend(other.paths);
     }
 
-    /// Keeps the rows that contain `text`, in any case.
-    pub fn search(&mut self, text: &str) {
+    /// Keeps the rows that contain `text`, in any case, and the sessions `also`.
+    pub fn search(&mut self, text: &str, also: &BTreeSet<String>) {
         let text = text.to_lowercase();
         let has = |field: &String| field.to_lowercase().contains(&text);
         self.sessions.retain(|SessionRow { client, .. }| {
             let endpoint = format!("{}:{}", client.address, client.port);
-            has(&client.session) || has(&endpoint) || client.identities.iter().any(has)
+            also.contains(&client.session)
+                || has(&client.session)
+                || has(&endpoint)
+                || client.identities.iter().any(has)
         });
         self.addresses.retain(|row| has(&row.address));
         self.identities.retain(|row| has(&row.identity));

@@ -91,6 +91,11 @@ impl AclTable {
         &self.entries[id as usize].list
     }
 
+    pub(crate) fn names(&self, id: &Id) -> bool {
+        let used = self.entries.iter().filter(|entry| entry.references > 0);
+        used.flat_map(|entry| entry.list.entries()).any(|entry| entry.id == *id)
+    }
+
     /// All lists but the open one with their keys, in the order of the keys.
     pub(crate) fn snapshot(&self) -> Vec<(i64, AclList)> {
         let numbered = (0..).zip(&self.entries);

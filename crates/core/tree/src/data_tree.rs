@@ -259,6 +259,11 @@ impl DataTree {
         self.acls_lost
     }
 
+    /// Whether the ACL of any node has an entry for `id`. It reads every distinct ACL.
+    pub fn has_acl_for(&self, id: &proto::Id) -> bool {
+        self.acls.names(id)
+    }
+
     /// The paths of a session's ephemerals, sorted.
     pub fn ephemerals(&self, session: SessionId) -> impl Iterator<Item = String> + use<> {
         let mut paths = Vec::new();

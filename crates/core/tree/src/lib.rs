@@ -45,4 +45,6 @@ pub use paths::Paths;
 pub use prefetch::prefetched_paths;
 pub use proto::ZxidDigest;
 pub use snapshot::{EndedSnapshot, SnapshotCursor, SnapshotNode, SnapshotPlan};
-pub use watch::{Event, Recipients, WatchListing, WatchMemory, WatchSummary, WatcherId, Watches};
+pub use watch::{
+    Event, Recipients, WatchListing, WatchMemory, WatchSummary, WatcherId, WatcherSearch, Watches,
+};

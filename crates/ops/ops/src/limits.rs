@@ -1,13 +1,44 @@
 //! Reads and changes the znode of the limits.
 
 use admin_types::Tenant;
-use admin_types::limits::{Document, Limits, NODE, TENANTS_MAX};
+use admin_types::limits::{Document, Limits, NODE, Resource, TENANTS_MAX};
 use client::{Acl, AclList, Client, Error, ErrorCode, Id, NewNode, Op, perms};
 
-use crate::Failure;
+use crate::{Failure, values};
 
 /// How often a change is tried while others change the node too.
 const ATTEMPTS: usize = 100;
+
+/// Parses a limit as people type it, such as `10k` or `5m/s`. `off` is `None`.
+pub fn parse_maximum(resource: Resource, text: &str) -> Result<Option<u64>, String> {
+    let text = if resource.is_rate() { text.trim_end_matches("/s") } else { text };
+    let max = match resource {
+        _ if text == "off" => return Ok(None),
+        Resource::Bytes => values::size(text),
+        _ => values::count(text),
+    };
+    match max.map_err(|why| format!("{why}, or off"))? {
+        0 if resource.is_rate() => {
+            Err("a rate must be at least 1; use off for no limit".to_owned())
+        }
+        max => Ok(Some(max)),
+    }
+}
+
+/// Refuses an identity that no client is meant to have. Its stored limits can still be removed.
+fn check_matchable(tenant: &Tenant) -> Result<(), Failure> {
+    let Tenant::Identity(identity) = tenant else { return Ok(()) };
+    let name = identity.split_once(':').map_or(identity.as_str(), |(_, name)| name);
+    let why = if identity.trim().eq_ignore_ascii_case("anonymous") {
+        "a client without a login has no identity; limit its address or a path. For a user of that \
+         name, write digest:anonymous"
+    } else if name != name.trim() {
+        "the identity begins or ends with a blank; remove that"
+    } else {
+        return Ok(());
+    };
+    Err(Failure { code: Some(ErrorCode::BadArguments), ..Failure::new(why) })
+}
 
 /// The document, and the node's version if it exists.
 pub async fn read(client: &Client) -> Result<(Document, Option<i32>), Failure> {
@@ -33,6 +64,7 @@ pub async fn replace(
     let change = |document: &mut Document| {
         let limits = change(document.tenants.remove(tenant).unwrap_or_default());
         if limits != Limits::default() {
+            check_matchable(tenant)?;
             document.tenants.insert(tenant.clone(), limits);
         }
         if document.tenants.len() <= TENANTS_MAX {

@@ -239,6 +239,21 @@ fn a_dry_run_refuses_nothing_and_names_the_clients() {
 }
 
 #[test]
+fn a_dry_run_counts_a_feed_once_and_a_page_of_the_history_never() {
+    let Some(site) = Site::start(Setup::TrustedOpenRoot, &[]) else { return };
+    let mut client = site.client(Login::Anonymous, Place::Remote);
+    for path in ["/app", "/app/a", "/app/b"] {
+        client.create(path, b"", 0).unwrap();
+    }
+    as_super(&[APP[0], APP[1], "access enable --dry-run --for 0s"]);
+    for request in ["GET /changes?last=100", "GET /changes"] {
+        assert_eq!(site.ask(request, Login::Anonymous, Place::Local).status, 200);
+    }
+    let report = try_as_super("access status").unwrap();
+    assert!(report.contains("anonymous from 127.0.0.1: read in /app (1 time)"), "{report}");
+}
+
+#[test]
 fn nobody_is_locked_out() {
     let Some(_site) = Site::start(Setup::Image, &[]) else { return };
     let as_admin = |line| oxkeeper(&format!("--auth digest:admin:pw {line}"));

@@ -12,8 +12,8 @@ use super::contexts::Contexts;
 use super::settings::{Settings, user_without_password, variable};
 use super::{Layer, Source, Target};
 use crate::output::Output;
+use crate::positive_duration;
 use crate::prompt;
-use crate::values::positive_duration;
 
 /// It shows no name, which may be a password that lacks its user.
 const QUESTION: &str = "Password:";

@@ -173,7 +173,7 @@ impl Args {
             );
         }
         let is_anonymous = has_hidden
-            && client.who_am_i().await.is_ok_and(|ids| ids.iter().all(|id| id.scheme() == "ip"));
+            && client.who_am_i().await.is_ok_and(|ids| !ids.iter().any(ops::subtree::is_login));
         let mut protected: Acls<'a> =
             above.into_iter().map(|(path, acl)| (path, inherited(acl, is_anonymous))).collect();
         // Sorted by path, a parent precedes its children.

@@ -3,6 +3,7 @@
 use admin_types::Tenant;
 use admin_types::limits::{Limits, Resource};
 use command_line::Failure;
+use ops::limits::parse_maximum;
 
 /// Validated after parsing, because the parser would print a rejected password.
 #[derive(Debug, clap::Args)]
@@ -77,30 +78,16 @@ impl LimitArgs {
     }
 }
 
-fn maximum(text: &str, parse: fn(&str) -> Result<u64, String>) -> Result<Maximum, String> {
-    match text {
-        "off" => Ok(Maximum(None)),
-        _ => parse(text).map(|max| Maximum(Some(max))).map_err(|why| format!("{why}, or off")),
-    }
-}
-
-fn per_second(text: &str, parse: fn(&str) -> Result<u64, String>) -> Result<Maximum, String> {
-    match maximum(text.trim_end_matches("/s"), parse)? {
-        Maximum(Some(0)) => Err("a rate must be at least 1; use off for no limit".to_owned()),
-        maximum => Ok(maximum),
-    }
-}
-
 fn count(text: &str) -> Result<Maximum, String> {
-    maximum(text, command_line::count)
+    parse_maximum(Resource::Connections, text).map(Maximum)
 }
 
 fn rate(text: &str) -> Result<Maximum, String> {
-    per_second(text, command_line::count)
+    parse_maximum(Resource::Reads, text).map(Maximum)
 }
 
 fn byte_rate(text: &str) -> Result<Maximum, String> {
-    per_second(text, command_line::size)
+    parse_maximum(Resource::Bytes, text).map(Maximum)
 }
 
 #[cfg(test)]

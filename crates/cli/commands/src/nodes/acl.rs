@@ -158,20 +158,5 @@ fn explain_change(error: client::Error, path: &str) -> Failure {
 
 /// The entries of an ACL as the user has typed them.
 pub(super) fn parse_acl(entries: &[String]) -> Result<AclList, Failure> {
-    if entries.iter().any(|entry| has_password(entry)) {
-        return Err(Failure::invalid(
-            "a digest ACL holds a hash, not the password; use auth::cdrwa with --auth",
-        ));
-    }
-    let invalid =
-        || Failure::invalid("an ACL must be SCHEME:ID:PERMISSIONS, such as world:anyone:r");
-    subtree::parse_acl(entries).ok_or_else(invalid)
-}
-
-/// Whether an ACL entry has a password in the place of a digest.
-fn has_password(entry: &str) -> bool {
-    /// The length of SHA-1 in Base64, the shortest digest.
-    const HASH_LEN_MIN: usize = 28;
-    let fields: Vec<_> = entry.split(':').collect();
-    matches!(fields[..], ["digest", _, hash, _] if hash.len() < HASH_LEN_MIN)
+    subtree::parse_typed_acl(entries).map_err(Failure::invalid)
 }

@@ -60,7 +60,7 @@ pub struct Args {
 #[group(id = "condition")]
 struct Conditions {
     /// Its name matches; * is any text, ? any character
-    #[arg(long, value_name = "PATTERN", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(long, value_name = "PATTERN", value_parser = name_pattern)]
     name: Option<String>,
     /// Its value contains this text
     #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
@@ -77,6 +77,13 @@ struct Conditions {
     /// Its value is larger than this, such as 100k
     #[arg(long, value_name = "SIZE", value_parser = size::<u64>)]
     larger_than: Option<u64>,
+}
+
+fn name_pattern(text: &str) -> Result<String, &'static str> {
+    if text.is_empty() || text.contains('/') {
+        return Err("expected the pattern of one name, without a slash; give its parent as PATH");
+    }
+    Ok(text.to_owned())
 }
 
 impl Args {

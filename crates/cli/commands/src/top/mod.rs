@@ -49,7 +49,7 @@ pub struct Args {
     #[arg(long, conflicts_with_all = ["owner", "path", "sort", "window"])]
     slow: bool,
     /// First set what counts as slow, for the log too, on every server until its restart
-    #[arg(long, value_name = "DURATION", value_parser = slow::threshold_ms, requires = "slow")]
+    #[arg(long, value_name = "DURATION", value_parser = ops::values::threshold_ms, requires = "slow")]
     threshold: Option<u32>,
     /// Order by requests, reads, writes, bytes, watches or ephemerals
     #[arg(long, default_value = "requests", value_name = "FIGURE")]

@@ -1,7 +1,7 @@
 //! The slowest requests as text.
 
-use admin_types::slow::{KEPT_MINUTES, SlowRequest, THRESHOLD_MAX_MS};
-use command_line::{Failure, duration_with_unit, escape_controls, time_text};
+use admin_types::slow::{KEPT_MINUTES, SlowRequest};
+use command_line::{Failure, escape_controls, time_text};
 use ops::reports::incidents::{remarks, scope, slow_requests};
 use ops::reports::load::Answer;
 
@@ -91,13 +91,4 @@ pub(super) fn require_confirmed(before: &[Answer], answers: &[Answer]) -> Result
             ops::said_once(reasons)
         )))
     }
-}
-
-pub(super) fn threshold_ms(text: &str) -> Result<u32, String> {
-    let whole =
-        duration_with_unit(text).ok().filter(|threshold| threshold.subsec_nanos() % 1_000_000 == 0);
-    let threshold_ms = whole.and_then(|threshold| u32::try_from(threshold.as_millis()).ok());
-    threshold_ms.filter(|ms| *ms <= THRESHOLD_MAX_MS).ok_or_else(|| {
-        "expected whole milliseconds with a unit, such as 50ms or 2s, up to 1h".to_owned()
-    })
 }

@@ -265,3 +265,11 @@ fn restored_watches_are_never_refused_but_count() {
     assert_eq!(code(client.exists("/more", true)), OVER_LIMIT);
     assert_eq!(fixture.metric("zk_watch_count"), 3001);
 }
+
+#[test]
+fn an_identity_that_no_client_has_is_refused() {
+    let fixture = Fixture::new();
+    fixture.fails("limit set --reads 1 --identity anonymous", 1, "has no identity");
+    fixture.fails("limit set --reads 1 --identity :: digest:bob ", 1, "a blank");
+    fixture.run("limit set --reads 1 --identity digest:anonymous");
+}

@@ -47,6 +47,7 @@ fn find_deletes_only_what_matches() {
         fixture.run("find /topics --larger-than 8 --data b1"),
         "/topics/b/partitions/1/state\n"
     );
+    fixture.fails("find / --name /topics/a", 2, "without a slash");
     fixture.fails("find /topics --delete", 2, "--older-than");
     fixture.fails("find /topics --older-than 30 --delete", 2, "unit");
     fixture.fails("find /topics --name * --delete", 1, "this deletes 13 nodes");

@@ -149,14 +149,15 @@ impl Change {
     pub fn may_read(&self, node: &str, rules: &Rules, ids: &[Id]) -> bool {
         let open = AclList::open();
         let acl = self.acl_of(node).unwrap_or(&open);
-        rules.may_read(node, acl, ids) && !rules.hides_past(node, acl, self.header.zxid, ids)
+        rules.allows(node, acl, perms::READ, ids)
+            && !rules.hides_past(node, acl, self.header.zxid, ids)
     }
 
     /// As [`Change::was_readable`], for the current ACLs of those nodes that still exist.
     pub fn is_still_readable(&self, top: &str, tree: &DataTree, rules: &Rules, ids: &[Id]) -> bool {
         lineage(tree, &self.path).all(|(path_len, node)| {
             path_len < top.len()
-                || rules.may_read(&self.path[..path_len], node.acl(), ids)
+                || rules.allows(&self.path[..path_len], node.acl(), perms::READ, ids)
                 || node.persisted().czxid > self.header.zxid
         })
     }

@@ -1,6 +1,6 @@
-//! Lists of all data watches, for operators.
+//! Lists and searches of the watches, for operators.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::paths::PathId;
@@ -17,6 +17,41 @@ pub struct WatchListing {
     /// Includes those whose watches have all fired.
     watchers: Vec<WatcherId>,
     paths: Vec<(Arc<str>, Vec<WatcherId>)>,
+}
+
+/// Finds who watches the paths that begin with a text, in steps as [`WatchListing`] does.
+#[derive(Debug)]
+pub struct WatcherSearch<'a> {
+    prefix: &'a str,
+    next: PathId,
+    /// The watchers of data and of children so far.
+    pub found: BTreeSet<WatcherId>,
+}
+
+impl<'a> WatcherSearch<'a> {
+    /// A search that has not begun.
+    pub fn new(prefix: &'a str) -> Self {
+        WatcherSearch { prefix, next: 0, found: BTreeSet::new() }
+    }
+
+    /// Looks at some more; false when it is complete.
+    pub fn step(&mut self, watches: &Watches) -> bool {
+        let tables = [watches.data.paths(), watches.child.paths()];
+        let end = tables[0].end().max(tables[1].end());
+        let mut seen = 0;
+        while self.next < end && seen < STEP_WATCHES {
+            let entries = tables.iter().filter(|paths| self.next < paths.end());
+            let entries = entries.filter_map(|paths| paths.get(self.next));
+            for entry in entries.filter(|entry| entry.path.starts_with(self.prefix)) {
+                let watchers = entry.watchers.ids();
+                seen += watchers.len();
+                self.found.extend(watchers);
+            }
+            seen += 1;
+            self.next += 1;
+        }
+        self.next < end
+    }
 }
 
 impl WatchListing {

@@ -15,7 +15,7 @@ use smallvec::SmallVec;
 
 use crate::data_tree::DataTree;
 pub use event::{Event, Recipients};
-pub use listing::WatchListing;
+pub use listing::{WatchListing, WatcherSearch};
 pub use share::WatchMemory;
 use table::Table;
 use watchers::Modes;

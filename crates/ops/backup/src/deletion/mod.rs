@@ -158,7 +158,8 @@ impl Deletion {
 
     pub fn to_json(&self) -> Value {
         let mut json = json!({
-            "id": self.first.to_string(), "before": self.before.to_string(),
+            "id": self.first.to_string(), "last": self.last.to_string(),
+            "before": self.before.to_string(),
             "time": time_text(self.time_ms), "session": self.sessions[0].to_string(),
             "nodes": self.nodes, "complete": self.is_complete, "path": self.top.as_deref(),
         });

@@ -31,6 +31,8 @@ pub struct Undelete<'a> {
     pub partial: bool,
     /// As `--yes` for a plan that opens protected nodes.
     pub confirm: bool,
+    /// The `plan` of a dry run.
+    pub plan: Option<&'a str>,
     /// Whether the caller may read the node at this path, with this ACL.
     pub may_read: &'a dyn Fn(&str, &AclList) -> bool,
     /// Counts all that the undelete holds.
@@ -94,6 +96,7 @@ impl Undelete<'_> {
             memory: self.memory,
             reply_bytes: self.reply_bytes,
             may_open: self.confirm,
+            shown_plan: self.plan,
         };
         Ok(write_back::restore_once(&subtree, &origin, client, &args, &limits)?)
     }

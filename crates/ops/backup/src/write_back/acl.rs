@@ -4,6 +4,7 @@
 //! plus an entry for the caller, and a mark by which a later run knows that it is not finished.
 
 use client::{Client, Error, ErrorCode};
+use ops::subtree::is_login;
 use proto::{Acl, AclList, Id, perms};
 
 fn mark() -> Acl {
@@ -16,8 +17,8 @@ pub(super) async fn caller(client: &Client) -> Result<Id, Error> {
         Err(error) if error.code() == ErrorCode::Unimplemented => Vec::new(),
         ids => ids?,
     };
-    let is_anonymous = ids.iter().all(|id| id.scheme() == "ip");
-    Ok(ids.into_iter().find(|_| is_anonymous).unwrap_or_else(|| Id::new("auth", "")))
+    let address = ids.iter().find(|id| id.scheme() == "ip").filter(|_| !ids.iter().any(is_login));
+    Ok(address.cloned().unwrap_or_else(|| Id::new("auth", "")))
 }
 
 pub(super) fn temporary(acl: &AclList, caller: &Id) -> AclList {

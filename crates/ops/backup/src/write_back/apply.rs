@@ -95,15 +95,18 @@ impl<'a> Writer<'a> {
 
     async fn set_data(&mut self) -> Result<(), Error> {
         let mut progress = self.observer.progress(Unit::NodesOverwritten, None);
+        // Unless the user has asked to overwrite, only what nobody has written is replaced.
+        let version = (!self.plan.args.overwrite).then_some(0);
         for (index, node, action) in self.plan.nodes() {
             if let Action::Overwrite { sets_acl: true, .. } = action {
-                let reply = self.client.set_acl(&node.path, &self.first_acl(index), None);
+                let reply = self.client.set_acl(&node.path, &self.first_acl(index), version);
                 self.pipeline.send(reply, 0, &[]).await?;
             }
             if let Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true } =
                 action
             {
-                self.pipeline.send(set(self.client, node), node.data.len(), &[]).await?;
+                let version = version.filter(|_| matches!(action, Action::Overwrite { .. }));
+                self.pipeline.send(set(self.client, node, version), node.data.len(), &[]).await?;
                 progress.add(1);
             }
         }
@@ -134,7 +137,7 @@ impl<'a> Writer<'a> {
             if is_oversized(node) {
                 // If another client has created it meanwhile, its data must stay.
                 self.pipeline.drain().await?;
-                self.pipeline.send(set(self.client, node), bytes, &[]).await?;
+                self.pipeline.send(set(self.client, node, None), bytes, &[]).await?;
             }
             progress.add(1);
         }
@@ -217,10 +220,10 @@ impl<'a> Writer<'a> {
     }
 }
 
-fn set(client: &Client, node: &Node) -> Pending<Stat> {
+fn set(client: &Client, node: &Node, version: Option<i32>) -> Pending<Stat> {
     match node.data.bytes() {
-        Some(data) => client.set(&node.path, data, None),
-        None => client.set_null(&node.path, None),
+        Some(data) => client.set(&node.path, data, version),
+        None => client.set_null(&node.path, version),
     }
 }
 

@@ -67,6 +67,7 @@ struct Node {
     data: Data,
     acl: AclList,
     kind: EphemeralType,
+    czxid: Zxid,
     /// The number of its next sequential child; 0 for an ancestor.
     counter: u32,
     children: Vec<usize>,
@@ -92,6 +93,8 @@ pub(crate) struct Restrictions<'a> {
     pub reply_bytes: usize,
     /// Whether the caller has agreed to open protected nodes.
     pub may_open: bool,
+    /// The `plan` of a dry run.
+    pub shown_plan: Option<&'a str>,
 }
 
 /// The refusal for a caller who may not read what would be restored.
@@ -186,6 +189,7 @@ impl Node {
             data: node.data().to_data(),
             acl: node.acl().clone(),
             kind: node.ephemeral_type(),
+            czxid: node.persisted().czxid,
             counter: node.persisted().cversion.cast_unsigned(),
             children: Vec::new(),
             is_only_parent: false,

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, HashSet};
 use client::{Client, Error, ErrorCode};
 use ops::access::coverage::{self, Coverage};
 use ops::subtree::path::is_within;
-use ops::{counted, escape_controls, subtree};
-use proto::{AclList, Data, Stat, path};
+use ops::{Fingerprint, counted, escape_controls, subtree};
+use proto::{AclList, Data, EphemeralType, Stat, path};
 
 use super::{Node, Subtree, WriteOptions, acl, join};
 use crate::observer::{Observer, Unit};
@@ -49,6 +49,10 @@ pub struct Plan<'a> {
     pub(super) loosened: Vec<&'a str>,
     /// The tops of what is written that roles protected then, and that none protects now.
     ungranted: Vec<&'a str>,
+    /// The nodes that get their old value and ACL, but stay the containers that a client has made.
+    containers: Vec<&'a str>,
+    /// Of the nodes that are overwritten.
+    pub(super) fingerprint: Fingerprint,
 }
 
 impl<'a> Plan<'a> {
@@ -70,6 +74,8 @@ impl<'a> Plan<'a> {
             extras: Vec::new(),
             loosened: Vec::new(),
             ungranted: Vec::new(),
+            containers: Vec::new(),
+            fingerprint: Fingerprint::default(),
         };
         client.sync("/").await?;
         let mut progress = observer.progress(Unit::NodesCompared, None);
@@ -101,6 +107,7 @@ impl<'a> Plan<'a> {
             plan.find_extras(&client).await?;
         }
         plan.find_ungranted(&client).await?;
+        plan.find_containers(&client).await?;
         Ok(plan)
     }
 
@@ -200,12 +207,15 @@ impl<'a> Plan<'a> {
                 let sets_data = data != node.data;
                 let sets_acl = !subtree::is_same_acl(&acl, &node.acl);
                 let action = if acl::is_temporary(&acl) && sets_acl {
-                    // Other data than none was written by someone else.
-                    let may_set = data == Data::NULL || self.args.overwrite;
+                    // Any other data was written by someone else.
+                    let may_set = data == Data::NULL || is_unwritten(&stat) || self.args.overwrite;
                     Action::Finish { sets_data: sets_data && may_set }
                 } else if node.is_only_parent || !(sets_data || sets_acl) {
                     Action::Same
-                } else if self.args.overwrite {
+                } else if self.args.overwrite
+                    || (is_mere_parent(node, &stat) && (acl.is_open() || !sets_acl))
+                {
+                    self.fingerprint.add((&node.path, stat.mzxid, stat.aversion));
                     if subtree::gained_permissions(&acl, &node.acl) != 0 {
                         self.loosened.push(&node.path);
                     }
@@ -219,6 +229,45 @@ impl<'a> Plan<'a> {
         self.actions[index] = action;
         self.steps[index] = node.counter.saturating_sub(counter);
         Ok(action != Action::Blocked)
+    }
+
+    /// A sentence for each node that keeps a kind which it did not have.
+    pub(super) fn kinds_left(&self) -> impl Iterator<Item = String> {
+        self.containers.iter().map(|path| {
+            format!(
+                "a client has created {} again as a container, which the server removes when it has \
+                 no child left. To make it persistent, stop that client, delete the node and restore \
+                 it again",
+                escape_controls(path)
+            )
+        })
+    }
+
+    async fn find_containers(&mut self, client: &Client) -> Result<(), Error> {
+        let overwritten = self.nodes().filter(|(_, node, action)| {
+            matches!(action, Action::Overwrite { .. }) && node.kind != EphemeralType::Container
+        });
+        let paths = Vec::from_iter(overwritten.map(|(_, node, _)| node.path.as_str()));
+        for some in paths.chunks(WINDOW) {
+            let ask = |node: &&str| {
+                client.get(format!("{}{node}", path::KIND_PREFIX).trim_end_matches('/'))
+            };
+            for (node, kind) in some.iter().zip(Vec::from_iter(some.iter().map(ask))) {
+                match kind.await {
+                    Ok((kind, _)) if kind.bytes() == Some(b"container") => {
+                        self.containers.push(node)
+                    }
+                    // Apache ZooKeeper does not tell.
+                    Err(error)
+                        if !matches!(error.code(), ErrorCode::NoNode | ErrorCode::NoAuth) =>
+                    {
+                        return Err(error);
+                    }
+                    _ => {}
+                }
+            }
+        }
+        Ok(())
     }
 
     async fn find_ungranted(&mut self, client: &Client) -> Result<(), Error> {
@@ -282,4 +331,13 @@ impl<'a> Plan<'a> {
         self.extras.retain(|path| !needed.contains(path));
         Ok(())
     }
+}
+
+fn is_unwritten(stat: &Stat) -> bool {
+    stat.version == 0 && stat.data_length == 0
+}
+
+/// Whether a client has created the node again only to put a child below it, so that it holds nothing.
+fn is_mere_parent(old: &Node, now: &Stat) -> bool {
+    now.czxid != old.czxid && is_unwritten(now) && now.aversion == 0 && now.cversion != 0
 }

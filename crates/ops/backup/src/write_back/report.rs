@@ -149,6 +149,7 @@ impl<'a> Report<'a> {
         self.shortfalls()
             .into_iter()
             .chain(self.plan.counters_left().filter(|_| is_chosen))
+            .chain(self.plan.kinds_left())
             .chain(applied.unwrap_or_default().iter().cloned())
             .collect()
     }

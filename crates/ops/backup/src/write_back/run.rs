@@ -88,7 +88,7 @@ pub(crate) fn restore_once(
     restrictions: &Restrictions<'_>,
 ) -> Result<Value> {
     const PATHS_MAX: usize = 100;
-    let Restrictions { hidden_ancestors, memory, reply_bytes, may_open } = restrictions;
+    let Restrictions { hidden_ancestors, memory, reply_bytes, may_open, shown_plan } = restrictions;
     // Each node takes two replies. The caller has room for those of one.
     let (ahead, replies) = memory.reserve_up_to(plan::WINDOW, 2 * reply_bytes);
     let plan = wait_for(Plan::make(client.clone(), subtree, args, 1 + ahead, &Silent));
@@ -102,8 +102,11 @@ pub(crate) fn restore_once(
         return Err(forbidden(&format!("the parents of {}", subtree.nodes[subtree.top].path)));
     }
     let report = Report::new(&plan, origin);
+    let mut fingerprint = plan.fingerprint;
+    plan.openings().iter().for_each(|opening| fingerprint.add(opening));
     let mut warnings = None;
     if !args.dry_run {
+        fingerprint.require(*shown_plan)?;
         args.check_whole(&report.shortfalls(), "nothing was changed", "partial=true")?;
     }
     if let Some(opening) = plan.openings().first()
@@ -118,6 +121,7 @@ pub(crate) fn restore_once(
         warnings = Some(failed);
     }
     let mut json = report.to_json(warnings.as_deref(), PATHS_MAX);
+    json["plan"] = fingerprint.to_string().into();
     // They are only counted.
     json["paths"]["unreadable"] = Value::Array(Vec::new());
     Ok(json)

@@ -375,3 +375,23 @@ fn the_plan_tells_how_much_log_a_counter_writes() {
     let announced = shell.json("undelete --yes /q")["sequence_log_bytes"].as_f64().unwrap();
     assert!((announced / (logged() - before) - 1.0).abs() < 0.05, "{announced}");
 }
+
+#[test]
+fn a_parent_that_a_client_has_created_again_gets_its_value_and_acl() {
+    let mut shell = Shell::new();
+    let server = shell.start("data", ServerOptions::new());
+    let mut client = connect(server.client_addr());
+    create(&mut client, "/app");
+    for path in ["/app/parent", "/app/emptied"] {
+        client.create_with_acl(path, b"old", &locked(), 0).unwrap();
+    }
+    delete_all(&shell, &server, "/app");
+    for path in ["/app", "/app/parent", "/app/parent/child", "/app/emptied"] {
+        client.create(path, b"", 0).unwrap();
+    }
+    shell.run("undelete --yes /app");
+    assert_eq!(client.get_data("/app/parent", false).unwrap().0, b"old");
+    assert_eq!(client.get_acl("/app/parent").unwrap().0, locked());
+    // Without a child, somebody has wanted the node itself.
+    assert_eq!(client.get_data("/app/emptied", false).unwrap().0, b"");
+}

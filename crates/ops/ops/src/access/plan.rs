@@ -1,9 +1,15 @@
 //! What a change does to clients, where that may come as a surprise.
 
+use std::collections::BTreeSet;
+
+use client::Client;
+use proto::path::path_prefixes;
 use rbac::{Alias, Document, Mode, Table};
 
 use super::Change;
 use super::report::Status;
+use crate::escape_controls;
+use crate::subtree::path::{OWN_NODES, join};
 
 /// More paths or names than this are only counted.
 const LISTED_MAX: usize = 10;
@@ -22,11 +28,12 @@ impl Plan {
         old: &Document,
         new: &Document,
         status: &Status,
+        unprotected: &[String],
     ) -> Option<Self> {
         let was_enabled = old.mode == Mode::Enabled;
         let is_enabled = new.mode == Mode::Enabled;
         if was_enabled != is_enabled {
-            let text = if is_enabled { enabling(new, status) } else { disabling(old) };
+            let text = if is_enabled { enabling(new, status, unprotected) } else { disabling(old) };
             return Some(Plan { text, needs_consent: true });
         }
         if is_enabled && let Some(paths) = only_protected_by(old, new) {
@@ -83,7 +90,33 @@ fn is_every_address(alias: &Alias) -> bool {
     matches!(alias, Alias::Address(network) if network.prefix_len() == 0)
 }
 
-fn enabling(document: &Document, status: &Status) -> String {
+/// The highest nodes that no grant would cover, as far as the caller may list them.
+pub(super) async fn unprotected_paths(client: &Client, document: &Document) -> Vec<String> {
+    let table = Table::new(document.clone(), 0);
+    let is_open = |path: &str| table.protected_top(path).is_none();
+    let granted = document.granted_paths();
+    let above_grants = granted.iter().flat_map(|path| path_prefixes(path));
+    let parents = BTreeSet::from_iter(above_grants.chain(["/"]).filter(|path| is_open(path)));
+    let lists = Vec::from_iter(parents.iter().map(|parent| client.children(parent)));
+    let mut paths = Vec::new();
+    for (parent, names) in parents.iter().zip(lists) {
+        let children = names.await.unwrap_or_default().into_iter().map(|name| join(parent, &name));
+        paths.extend(children.filter(|path| is_open(path) && !parents.contains(&**path)));
+    }
+    paths.retain(|path| path != OWN_NODES);
+    paths.sort_unstable();
+    paths
+}
+
+fn enabling(document: &Document, status: &Status, unprotected: &[String]) -> String {
+    let open = match list(unprotected.iter().map(String::as_str)) {
+        _ if document.granted_paths().contains(&"/") => String::new(),
+        Some(paths) => format!(
+            " All other paths stay OPEN to every client that their ACLs admit, among them {}.",
+            escape_controls(&paths)
+        ),
+        None => " All other paths stay OPEN to every client that their ACLs admit.".to_owned(),
+    };
     let warning = if status.is_quorum_open {
         ". The quorum ports need neither TLS nor SASL, so WHOEVER REACHES THEM can join as a server and bypass access control"
     } else {
@@ -91,7 +124,7 @@ fn enabling(document: &Document, status: &Status) -> String {
     };
     let super_user = status.has_super_user.then_some("the super user");
     format!(
-        "enabling access control, which protects {} from clients without a role there. The only \
+        "enabling access control, which protects {} from clients without a role there.{open} The only \
          administrators will be: {}{warning}",
         list(document.granted_paths()).unwrap_or_else(|| "no path".to_owned()),
         list(document.administrators().chain(super_user)).unwrap_or_else(|| "nobody".to_owned())

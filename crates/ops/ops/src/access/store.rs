@@ -72,7 +72,14 @@ pub async fn change<F: Future<Output = Result<(), Failure>>>(
         {
             return Err(lock_out());
         }
-        let plan = Plan::of(&edit.change, &old.document, &document, &old.status);
+        let is_enabling =
+            document.mode == rbac::Mode::Enabled && old.document.mode != document.mode;
+        let unprotected = if is_enabling {
+            super::plan::unprotected_paths(client, &document).await
+        } else {
+            Vec::new()
+        };
+        let plan = Plan::of(&edit.change, &old.document, &document, &old.status, &unprotected);
         if let Some(plan) = plan.filter(|plan| agreed.as_ref() != Some(plan)) {
             agree(plan.clone()).await?;
             agreed = Some(plan);

@@ -1,5 +1,6 @@
 //! ACL entries as they are typed: `scheme:id:perms`.
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use client::{Acl, AclList, Id, perms};
 use serde_json::Value;
 
@@ -43,6 +44,31 @@ pub fn parse_acl(words: &[String]) -> Option<AclList> {
     entries.map(AclList::from)
 }
 
+/// Parses an ACL that a user has typed. A password in the place of a digest would lock its user out.
+pub fn parse_typed_acl(words: &[String]) -> Result<AclList, &'static str> {
+    let acl = parse_acl(words).filter(|_| !words.is_empty());
+    let acl = acl.ok_or("an ACL must be SCHEME:ID:PERMISSIONS, such as world:anyone:r")?;
+    let mut digests = acl.entries().iter().filter(|entry| entry.id.scheme() == "digest");
+    if digests.all(|entry| entry.id.text().split_once(':').is_some_and(|(_, hash)| is_hash(hash))) {
+        Ok(acl)
+    } else {
+        Err("a digest ACL holds a hash, not the password; log in as that user, and use auth::cdrwa")
+    }
+}
+
+fn is_hash(text: &str) -> bool {
+    /// From MD5 to SHA-512.
+    const HASH_BYTES: [usize; 6] = [16, 20, 28, 32, 48, 64];
+    // The server writes this for a stored user.
+    text == "stored-password"
+        || BASE64_STANDARD.decode(text).is_ok_and(|hash| HASH_BYTES.contains(&hash.len()))
+}
+
+/// Whether the scheme `auth` stands for this identity. An address and the server's token are no login.
+pub fn is_login(id: &Id) -> bool {
+    !matches!(id.scheme(), "ip" | admin_types::token::SCHEME)
+}
+
 /// Whether the ACL lets every client read the node.
 pub fn is_world_readable(acl: &AclList) -> bool {
     acl.entries().iter().any(|entry| entry.id.is_anyone() && entry.perms & perms::READ != 0)
@@ -84,6 +110,15 @@ fn is_same_id(shown: &Id, wanted: &Id) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_typed_digest_must_be_a_hash() {
+        let parses = |id| parse_typed_acl(&[format!("digest:{id}:cdrwa")]).is_ok();
+        assert!(parses("super:lK75jTNcA+U9vtVEw5vB51mj/w4=") && parses("app:stored-password"));
+        for id in ["carol", "carol:x", "carol:mypassword", "carol:correct-horse-battery-staple-9"] {
+            assert!(!parses(id), "{id}");
+        }
+    }
 
     #[test]
     fn a_permission_is_gained_only_by_who_lacked_it() {

@@ -25,8 +25,8 @@ mod usage;
 mod walk;
 
 pub use acl::{
-    acl_json, acl_word, gained_permissions, is_masked, is_same_acl, is_world_readable, parse_acl,
-    permission, permissions,
+    acl_json, acl_word, gained_permissions, is_login, is_masked, is_same_acl, is_world_readable,
+    parse_acl, parse_typed_acl, permission, permissions,
 };
 pub use acl_change::AclChange;
 pub use deletion::Deletion;

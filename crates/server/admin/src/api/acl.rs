@@ -12,8 +12,8 @@ use serde_json::json;
 use crate::api::error::{Error, Result};
 use crate::api::jobs::to_completion;
 use crate::api::memory::{names_bytes, request_bytes, requests_bytes};
-use crate::api::node::{parse_acl, stat_json};
-use crate::api::request::{Caller, NodePath, parse_body};
+use crate::api::node::{parse_acl, require_same, stat_json};
+use crate::api::request::{Caller, NodePath, PATHS_SHOWN, ShownZxid, parse_body};
 use crate::json_response;
 
 const NODES_MAX: usize = 500_000;
@@ -35,13 +35,14 @@ pub(crate) struct Parameters {
 struct SetAcl {
     acl: Vec<String>,
     version: i32,
+    czxid: Option<ShownZxid>,
 }
 
 pub(crate) async fn set(caller: Caller, Query(query): Query<Parameters>, body: Bytes) -> Result {
     let request: SetAcl = parse_body(&body)?;
     caller.check_size(&query.path, None, &request.acl)?;
     let acl = parse_acl(&request.acl)?;
-    if query.recursive || query.dry_run {
+    if query.recursive || query.dry_run || request.czxid.is_some() {
         return to_completion(check_and_set(caller, query, request, acl)).await;
     }
     let stat = caller.client.set_acl(&query.path, &acl, Some(request.version)).await?;
@@ -55,6 +56,7 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
     caller.client.sync(top).await?;
     let mut stat = caller.client.acl(top).await?.1;
     require_admin(&caller, top)?;
+    require_same(top, &stat, request.czxid)?;
     if version != -1 && version != stat.aversion {
         return Err(client::Error::new(ErrorCode::BadVersion).at(top).into());
     }
@@ -74,7 +76,12 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
         stat = caller.client.set_acl(top, &acl, Some(version)).await?;
         nodes = set_below(&caller, &below, &acl, 1 + ahead).await?;
     }
-    Ok(json_response(&json!({ "nodes": nodes, "stat": stat_json(&stat) })))
+    let mut answer = json!({ "nodes": nodes, "stat": stat_json(&stat) });
+    if query.dry_run {
+        let paths = [top].into_iter().chain(below.iter().map(String::as_str));
+        answer["paths"] = paths.take(PATHS_SHOWN).collect();
+    }
+    Ok(json_response(&answer))
 }
 
 /// Returns how many nodes have changed, with the top.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
+use admin_types::members::{Health, Role};
 use axum::Extension;
 use axum::extract::State;
 use config::Source;
@@ -32,8 +33,8 @@ pub(crate) struct Latest(Arc<Mutex<Option<Kept>>>);
 
 struct Kept {
     completed: Instant,
-    /// A report from before the quorum was lost would hide the cause.
-    was_serving: bool,
+    /// A report from before a member has failed or returned would be wrong.
+    situation: Vec<(Role, Health)>,
     report: Value,
 }
 
@@ -42,16 +43,16 @@ pub(crate) async fn get(
     Extension(access): Extension<Access>,
 ) -> Result {
     let mut latest = api.diagnosis.0.clone().lock_owned().await;
-    let is_serving = access.is_serving();
+    let before_ms = wall_ms();
+    let list = survey(access.server(), Some(&access)).await.map_err(Error::internal)?.list;
+    let situation =
+        Vec::from_iter(list.members.iter().map(|member| (member.role.clone(), member.health)));
     let is_current =
-        |kept: &&Kept| kept.was_serving == is_serving && kept.completed.elapsed() < AGE_MAX;
+        |kept: &&Kept| kept.situation == situation && kept.completed.elapsed() < AGE_MAX;
     if let Some(kept) = latest.as_ref().filter(is_current) {
         return Ok(json_response(&kept.report));
     }
-    let before_ms = wall_ms();
-    let (survey, examination) =
-        tokio::join!(survey(access.server(), Some(&access)), examination::gather(&access));
-    let list = survey.map_err(Error::internal)?.list;
+    let examination = examination::gather(&access).await;
     let reported = Reported {
         list: if list.standalone { Default::default() } else { list },
         examination: examination?,
@@ -60,7 +61,7 @@ pub(crate) async fn get(
     on_thread(move || {
         let mut report = json!(diagnose(&access, reported)?);
         report["time"] = json!(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis());
-        let kept = Kept { completed: Instant::now(), was_serving: is_serving, report };
+        let kept = Kept { completed: Instant::now(), situation, report };
         Ok(json_response(&latest.insert(kept).report))
     })
     .await

@@ -62,8 +62,12 @@ pub(crate) async fn set_threshold(
 ) -> Result {
     let body = to_bytes(body, BODY_MAX_BYTES).await.unwrap_or_default();
     let body: Value = serde_json::from_slice(&body).unwrap_or_default();
-    let threshold_ms = parse_threshold_ms(body["threshold_ms"].to_string().as_bytes())
-        .map_err(|why| Error::bad_request(format!("{why}, as in {{\"threshold_ms\":50}}")))?;
+    let threshold_ms = match body["threshold"].as_str() {
+        Some(typed) => ops::values::threshold_ms(typed.trim()),
+        None => parse_threshold_ms(body["threshold_ms"].to_string().as_bytes())
+            .map_err(|why| format!("{why}, as in {{\"threshold_ms\":50}}")),
+    };
+    let threshold_ms = threshold_ms.map_err(Error::bad_request)?;
     // A caller who may not read the answer changes nothing.
     access.load_report(&Query { topic: Topic::Slow, rows: 1, ..Query::default() })?;
     let action = access.set_slow_threshold(threshold_ms)?;

@@ -28,6 +28,7 @@ mod step;
 mod transfer;
 mod traversal;
 mod undelete;
+mod usage;
 mod users;
 
 use std::sync::Arc;
@@ -63,6 +64,7 @@ pub(crate) fn routes() -> Routes {
         .route("POST /api/move", Client, copy::move_subtree)
         .route("GET /api/count", Client, node::count)
         .route("GET /api/search", Client, search::search)
+        .route("GET /api/usage", Client, usage::usage)
         .route("GET /api/export", Client, transfer::export)
         .route("POST /api/import", Client, transfer::import)
         .route("POST /api/undelete", Capability(Restore, "undelete"), undelete::undelete)

@@ -7,15 +7,15 @@ use axum::extract::Query;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use client::{AclList, Client, CreateMode, ErrorCode, NewNode, SessionId, Stat};
-use ops::subtree::{self, Kind};
+use ops::subtree::{self, Kind, Seen};
 use recipes::Parents;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::api::error::{Error, Result};
 use crate::api::jobs::to_completion;
-use crate::api::memory::{append_line, parents_bytes};
-use crate::api::request::{Caller, PathQuery, parse_body};
+use crate::api::memory::{append_line, parents_bytes, request_bytes};
+use crate::api::request::{Caller, NodePath, PATHS_SHOWN, PathQuery, ShownZxid, parse_body};
 use crate::json_response;
 
 #[derive(Deserialize)]
@@ -53,6 +53,16 @@ enum Mode {
 struct Set {
     data: Value,
     version: i32,
+    mzxid: Option<ShownZxid>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CountQuery {
+    path: NodePath,
+    /// Also list the first nodes, as the preview of a delete.
+    #[serde(default)]
+    list: bool,
 }
 
 pub(crate) async fn get(caller: Caller, Query(PathQuery { path }): Query<PathQuery>) -> Result {
@@ -77,9 +87,24 @@ pub(crate) async fn get(caller: Caller, Query(PathQuery { path }): Query<PathQue
     Ok(([(CONTENT_TYPE, "application/json")], line).into_response())
 }
 
-pub(crate) async fn count(caller: Caller, Query(PathQuery { path }): Query<PathQuery>) -> Result {
-    let nodes = i64::from(caller.client.all_children_number(&path).await?) + 1;
-    Ok(json_response(&json!({ "path": &*path, "nodes": nodes })))
+pub(crate) async fn count(caller: Caller, Query(query): Query<CountQuery>) -> Result {
+    let path = &*query.path;
+    let (_, zxid) = caller.access.transactions();
+    let nodes = i64::from(caller.client.all_children_number(path).await?) + 1;
+    let mut answer = json!({ "path": path, "nodes": nodes });
+    if query.list {
+        let mut memory = caller.memory.empty();
+        let mut count = 1;
+        let below = caller.access.first_descendants(path, |path| {
+            count += 1;
+            count < PATHS_SHOWN && memory.grow(request_bytes(path.len())).is_ok()
+        });
+        let below = below.map_err(|path| client::Error::new(ErrorCode::NoAuth).at(&path))?;
+        let below = below.iter().map(|(path, _)| path.as_str());
+        answer["paths"] = [path].into_iter().chain(below).collect();
+        answer["zxid"] = zxid.to_string().into();
+    }
+    Ok(json_response(&answer))
 }
 
 pub(crate) async fn create(
@@ -129,12 +154,16 @@ pub(crate) async fn set(
     Query(PathQuery { path }): Query<PathQuery>,
     body: Bytes,
 ) -> Result {
-    let Set { data, version } = parse_body(&body)?;
+    let Set { data, version, mzxid } = parse_body(&body)?;
     let data = parse_data(&data)?;
     caller.check_size(&path, data.as_deref(), &[])?;
-    let stat = match &data {
-        Some(data) => caller.client.set(&path, data, Some(version)).await?,
-        None => caller.client.set_null(&path, Some(version)).await?,
+    let stat = match (mzxid, data.as_deref()) {
+        (Some(ShownZxid(mzxid)), data) => {
+            let seen = Seen { path: path.to_string(), version, mzxid };
+            seen.set(&caller.client, data, caller.access.request_max_bytes()).await?
+        }
+        (None, Some(data)) => caller.client.set(&path, data, Some(version)).await?,
+        (None, None) => caller.client.set_null(&path, Some(version)).await?,
     };
     Ok(json_response(&json!({ "stat": stat_json(&stat) })))
 }
@@ -142,6 +171,15 @@ pub(crate) async fn set(
 /// The stat of a node that must exist.
 pub(crate) async fn stat(client: &Client, path: &str) -> Result<Stat, client::Error> {
     client.exists(path).await?.ok_or_else(|| client::Error::new(ErrorCode::NoNode).at(path))
+}
+
+/// Refuses a node that is not the one whose `czxid` the caller has seen.
+pub(crate) fn require_same(path: &str, stat: &Stat, czxid: Option<ShownZxid>) -> Result<()> {
+    if czxid.is_none_or(|ShownZxid(czxid)| czxid == stat.czxid) {
+        Ok(())
+    } else {
+        Err(client::Error::new(ErrorCode::BadVersion).at(path).into())
+    }
 }
 
 pub(crate) fn ephemeral_owner(stat: &Stat) -> Option<String> {
@@ -171,7 +209,5 @@ fn parse_data(value: &Value) -> Result<Option<Vec<u8>>> {
 }
 
 pub(crate) fn parse_acl(entries: &[String]) -> Result<AclList> {
-    let expected = "acl must have entries of the form scheme:id:perms, such as world:anyone:cdrwa";
-    let acl = subtree::parse_acl(entries).filter(|_| !entries.is_empty());
-    acl.ok_or_else(|| Error::bad_request(expected))
+    subtree::parse_typed_acl(entries).map_err(Error::bad_request)
 }

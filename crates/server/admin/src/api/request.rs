@@ -10,7 +10,7 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
-use client::Client;
+use client::{Client, Zxid};
 use history::{Account, Reservation};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -21,6 +21,8 @@ use crate::api::error::{Error, Result};
 use crate::api::memory;
 use crate::{Access, Slot};
 
+/// How many paths a preview lists.
+pub(crate) const PATHS_SHOWN: usize = 100;
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// What a request has besides its path, data and ACL.
 const REQUEST_OVERHEAD_BYTES: usize = 64;
@@ -99,6 +101,19 @@ impl Deref for NodePath {
 
     fn deref(&self) -> &str {
         &self.0
+    }
+}
+
+/// A zxid that an earlier answer has shown.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct ShownZxid(pub Zxid);
+
+impl TryFrom<String> for ShownZxid {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, &'static str> {
+        Zxid::parse(&text).map(ShownZxid).ok_or("expected a zxid, such as 0x1a")
     }
 }
 

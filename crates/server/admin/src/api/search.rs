@@ -42,16 +42,23 @@ pub(crate) async fn search(caller: Caller, Query(query): Query<Parameters>) -> R
     while matches.len() < limit
         && let Some(node) = step.next().await?
     {
-        let own_name = node.path.rsplit('/').next().unwrap_or_default();
         let excerpt =
             node.data.as_ref().and_then(Data::bytes).and_then(|bytes| excerpt(bytes, &data));
-        let is_in_name = !name.is_empty() && own_name.to_ascii_lowercase().contains(&name);
+        let is_in_name = !name.is_empty() && ends_in_name(&node.path.to_ascii_lowercase(), &name);
         if is_in_name || excerpt.is_some() {
             let place = if is_in_name { "name" } else { "data" };
             matches.push(step.keep(json!({ "path": node.path, "in": place, "excerpt": excerpt }))?);
         }
     }
     Ok(json_response(&step.finish(json!({ "matches": matches }))))
+}
+
+/// Whether `wanted` occurs in the path and ends in its last name. So a path finds its own node, and
+/// not the descendants.
+fn ends_in_name(path: &str, wanted: &str) -> bool {
+    let wanted = if wanted.len() > 1 { wanted.trim_end_matches('/') } else { wanted };
+    let name_start = path.rfind('/').map_or(0, |slash| slash + 1);
+    path.rfind(wanted).is_some_and(|at| !wanted.is_empty() && at + wanted.len() > name_start)
 }
 
 /// The surroundings of the first occurrence of `wanted`, which is in lower case.

@@ -35,6 +35,8 @@ pub(crate) struct Step<'a> {
 pub(crate) struct Node {
     pub path: String,
     pub children: i32,
+    /// Of its data.
+    pub size: i32,
     pub data: Option<Data>,
 }
 
@@ -205,20 +207,20 @@ impl Reader for Pages<'_> {
             Read::Stat(stat) => stat.await.and_then(|stat| Ok((None, stat.ok_or_else(missing)?))),
             Read::Data(node) => node.await.map(|(data, stat)| (Some(data), stat)),
         };
-        let (data, children) = match reply {
+        let (data, Stat { num_children: children, data_length: size, .. }) = match reply {
             Ok((data, stat)) => {
                 self.last_read.insert(depth, (path.to_owned(), stat.czxid));
-                (data, stat.num_children)
+                (data, stat)
             }
             Err(error) if depth > 0 && error.code() == ErrorCode::NoNode => return Ok(None),
             Err(error) if depth > 0 && is_hidden(&error) => {
                 self.unreadable += 1;
-                (None, 0)
+                (None, Stat::default())
             }
             Err(error) => return Err(error.into()),
         };
         let listing = (children > 0).then(|| self.listing(path, &Place::default())).transpose()?;
-        Ok(Some((Node { path: path.to_owned(), children, data }, listing)))
+        Ok(Some((Node { path: path.to_owned(), children, size, data }, listing)))
     }
 
     /// If the last visited child is gone, those of the same transaction are visited again, so that

@@ -10,17 +10,19 @@ use axum::response::IntoResponse;
 use config::text::LineReader;
 use futures_util::{StreamExt, stream};
 use history::Reservation;
+use ops::Fingerprint;
 use ops::subtree::path::{OWN_NODES, is_within};
-use ops::subtree::{Import, Imported, Record};
+use ops::subtree::{Difference, Import, Imported, Record};
 use rbac::Coverage;
 use serde::Deserialize;
+use serde_json::json;
 use tokio::task::yield_now;
 
 use crate::api::error::{Error, Result};
 use crate::api::export::Export;
 use crate::api::jobs::{on_thread, to_completion};
 use crate::api::memory::{names_bytes, parents_bytes, parsed_bytes, request_bytes};
-use crate::api::request::{Caller, NodePath, PathQuery};
+use crate::api::request::{Caller, NodePath, PATHS_SHOWN, PathQuery};
 use crate::json_response;
 
 /// An error within the first chunk is the response; a later one aborts it.
@@ -33,6 +35,8 @@ const WINDOW: usize = 256;
 const WINDOW_DATA_BYTES: usize = 4 << 20;
 /// The data and ACL of a record are also in its request and in the send buffer.
 const RECORD_COPIES: usize = 3;
+/// No memory is reserved for the paths of a preview.
+const SHOWN_PATH_MAX_BYTES: usize = 1000;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -45,12 +49,38 @@ pub(crate) struct ImportQuery {
     /// Go on although the import opens protected nodes.
     #[serde(default)]
     confirm: bool,
+    /// The `plan` of a dry run.
+    plan: Option<String>,
+}
+
+/// What a dry run has found.
+#[derive(Default)]
+struct Preview {
+    created: Vec<String>,
+    overwritten: Vec<String>,
+    fingerprint: Fingerprint,
+}
+
+impl Preview {
+    fn add(&mut self, caller: &Caller, path: &str, difference: Difference) {
+        let paths = if difference == Difference::Missing {
+            &mut self.created
+        } else {
+            self.fingerprint.add((path, caller.access.revision(path)));
+            &mut self.overwritten
+        };
+        if paths.len() < PATHS_SHOWN {
+            paths.push(path[..path.floor_char_boundary(SHOWN_PATH_MAX_BYTES)].to_owned());
+        }
+    }
 }
 
 /// A body that can be imported.
 struct Checked {
     nodes: usize,
     is_granted: bool,
+    /// The first node whose ACL the server has hidden in part from the exporting client.
+    first_masked: Option<String>,
     /// For the import.
     _memory: Reservation,
 }
@@ -109,21 +139,27 @@ pub(crate) async fn import(
         // Parsing them again takes less memory than keeping them.
         let records = || LineReader::new(&*body).filter_map(|line| Record::parse(&line.ok()?));
         let mut imported = Imported::default();
-        if query.dry_run || query.overwrite && !query.confirm {
-            imported = run(&caller, &query, true, records()).await?;
+        let mut preview = Preview::default();
+        if query.dry_run || query.overwrite && (!query.confirm || query.plan.is_some()) {
+            imported = run(&caller, &query, Some(&mut preview), records()).await?;
         }
         let mut openings = Vec::from_iter(imported.opening());
         if checked.is_granted && caller.access.coverage(&query.path) != Coverage::Whole {
             openings.push(Imported::leaving_grants(&query.path));
         }
+        openings.extend(checked.first_masked.as_ref().map(|path| {
+            format!("the ACL of {path} lacks a digest, so that user would have no access; export it with the permission ADMIN")
+        }));
+        openings.iter().for_each(|opening| preview.fingerprint.add(opening));
         if !query.dry_run {
+            preview.fingerprint.require(query.plan.as_deref())?;
             if !openings.is_empty() && !query.confirm {
                 let openings = openings.join("; ");
                 let text =
                     format!("{openings}. Nothing was changed; to proceed, pass confirm=true");
                 return Err(Error::new(StatusCode::CONFLICT, text));
             }
-            imported = run(&caller, &query, false, records()).await?;
+            imported = run(&caller, &query, None, records()).await?;
         }
         if let Some(text) = imported.shortfall() {
             let Imported { created, overwritten, warnings, .. } = imported;
@@ -134,6 +170,10 @@ pub(crate) async fn import(
         answer["warnings"] = openings.into();
         answer["nodes"] = checked.nodes.into();
         answer["dry_run"] = query.dry_run.into();
+        if query.dry_run {
+            answer["paths"] = json!({ "created": preview.created, "overwritten": preview.overwritten });
+            answer["plan"] = preview.fingerprint.to_string().into();
+        }
         Ok(json_response(&answer))
     })
     .await
@@ -146,6 +186,7 @@ fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
     let mut import = ImportMemory::default();
     let mut parsed_max = 0;
     let mut is_granted = false;
+    let mut first_masked = None;
     for (number, line) in (1..).zip(LineReader::new(body)) {
         let invalid = |why: &str| Error::bad_request(format!("line {number}: {why}"));
         let line = line.map_err(|error| invalid(&error.to_string()))?;
@@ -168,13 +209,16 @@ fn check(caller: &Caller, root: &str, body: &[u8]) -> Result<Checked> {
         }
         caller.check_size(&path, record.data.as_deref(), &record.acl)?;
         is_granted |= record.is_granted;
+        if first_masked.is_none() && record.has_masked_acl() {
+            first_masked = Some(path.clone());
+        }
         import.add(path, &record);
     }
     if import.records == 0 {
         return Err(Error::bad_request("the body has no records; send the file of an export"));
     }
     memory.grow(import.bytes() + parents_bytes(root))?;
-    Ok(Checked { nodes: import.records, is_granted, _memory: memory })
+    Ok(Checked { nodes: import.records, is_granted, first_masked, _memory: memory })
 }
 
 /// The most that a line takes once it is decoded.
@@ -214,10 +258,11 @@ impl ImportMemory {
     }
 }
 
+/// With `preview`, it is a dry run.
 async fn run(
     caller: &Caller,
     query: &ImportQuery,
-    is_dry_run: bool,
+    preview: Option<&mut Preview>,
     records: impl Iterator<Item = Record>,
 ) -> Result<Imported> {
     let import = Import::new(&caller.client, &query.path, query.overwrite).opening(query.confirm);
@@ -226,8 +271,8 @@ async fn run(
     let (spare_replies, _replies) =
         caller.memory.reserve_up_to(spare_replies, caller.reply_max_bytes());
     let mut import = import.with_window(if query.overwrite { 1 + spare_replies } else { WINDOW });
-    if is_dry_run {
-        import = import.dry_run(|_, _| ());
+    if let Some(preview) = preview {
+        import = import.dry_run(|path, difference| preview.add(caller, path, difference));
     }
     let mut pushed = Ok(());
     for (number, record) in (1..).zip(records) {

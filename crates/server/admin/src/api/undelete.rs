@@ -15,6 +15,7 @@ pub(crate) struct Parameters {
     path: NodePath,
     at: Option<String>,
     deletion: Option<String>,
+    plan: Option<String>,
     #[serde(default)]
     list: bool,
     #[serde(default)]
@@ -44,6 +45,7 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
             dry_run: query.dry_run,
             overwrite: query.overwrite,
             confirm: query.confirm,
+            plan: query.plan.as_deref(),
             may_read: &|path, acl| caller.access.may_read(path, acl),
             memory: &caller.memory,
             reply_bytes: caller.access.request_max_bytes(),

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use history::History;
-use proto::{EphemeralType, Zxid};
+use proto::{EphemeralType, Stat, Zxid};
 use rbac::Coverage;
 use tree::NodeId;
 
@@ -45,7 +45,14 @@ impl Access {
         Some(tree.node(tree.find(path)?).ephemeral_type())
     }
 
-    /// The descendants of `top` with their numbers of children, parents first, up to and with the
+    /// What tells a node's value and ACL from all earlier ones: its `mzxid` and `aversion`.
+    pub fn revision(&self, path: &str) -> Option<(Zxid, i32)> {
+        let tree = self.server().tree();
+        let stat = tree.node(tree.find(path)?).stat();
+        Some((stat.mzxid, stat.aversion))
+    }
+
+    /// The descendants of `top` with their stats, parents first, up to and with the
     /// first for which `has_room` is false. The error is a node that the caller may not read.
     ///
     /// It holds up the server's writes, so `has_room` must end it after a few thousand nodes.
@@ -53,7 +60,7 @@ impl Access {
         &self,
         top: &str,
         mut has_room: impl FnMut(&str) -> bool,
-    ) -> Result<Vec<(String, usize)>, String> {
+    ) -> Result<Vec<(String, Stat)>, String> {
         let tree = self.server().tree();
         let mut nodes = Vec::new();
         let Some(id) = tree.find(top) else { return Ok(nodes) };
@@ -71,7 +78,7 @@ impl Access {
             if !may_read(&path, id) {
                 return Err(path);
             }
-            nodes.push((path.clone(), tree.node(id).child_count()));
+            nodes.push((path.clone(), tree.node(id).stat()));
             if !has_room(&path) {
                 break;
             }

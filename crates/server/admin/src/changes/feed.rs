@@ -119,7 +119,7 @@ pub(super) fn run(
         table: server.rules().access.table(),
         has_lost_reads: false,
         reported: None,
-        rate: options.rate.map(|max| Rate::new(max, start.start())),
+        rate: options.rate.map(Rate::new),
         encoder: Encoder::new(options),
         out,
     };
@@ -198,7 +198,7 @@ impl Feed<'_> {
             sent?;
             self.check_login()?;
             self.begin()?;
-            if self.rate.as_mut().is_some_and(|rate| rate.is_exceeded(reader.position())) {
+            if self.rate.as_mut().is_some_and(Rate::is_exceeded) {
                 reader = self.skip()?;
             }
             let is_done = reader.position() >= self.end.zxid();
@@ -259,7 +259,7 @@ impl Feed<'_> {
         thread::sleep(rate::WINDOW);
         let recording = self.recording.insert(server.history().record_briefly());
         self.start = start(server, Since::Now)?;
-        self.rate = self.options.rate.map(|max| Rate::new(max, self.start.start()));
+        self.rate = self.options.rate.map(Rate::new);
         let reader = recording.changes(self.start.start(), &self.options.path)?;
         let start = self.timed(self.start);
         self.encoder.skipped(start, self.out)?;

@@ -1,5 +1,7 @@
 //! Which changes a consumer has asked for and may see.
 
+use std::collections::BTreeSet;
+
 use history::json::type_of;
 use history::{Account, Error, Position, Revocations};
 use peer::changes::Change;
@@ -25,6 +27,8 @@ pub(super) struct Filter<'a> {
     consumer: Consumer<'a>,
     revocations: Revocations<'a>,
     has_hidden: bool,
+    /// The protected paths for which a refusal may have been recorded.
+    checked_tops: BTreeSet<String>,
 }
 
 impl<'a> Consumer<'a> {
@@ -35,7 +39,7 @@ impl<'a> Consumer<'a> {
             move |path: &str, acl: &AclList| server.rules().allows(path, acl, perms::READ, ids);
         let revocations =
             Revocations::after(server.history(), after, &options.path, may_read, account)?;
-        Ok(Filter { consumer: self, revocations, has_hidden: false })
+        Ok(Filter { consumer: self, revocations, has_hidden: false, checked_tops: BTreeSet::new() })
     }
 
     /// Why the path's own changes after `position` are hidden, if they are.
@@ -69,9 +73,24 @@ impl Filter<'_> {
         if !is_wanted || !after.precedes(change) {
             return Ok(false);
         }
+        self.record_refusal(&change.path);
         let may_read = self.may_read(change)?;
         self.has_hidden |= !may_read;
         Ok(may_read)
+    }
+
+    /// A dry run of access control must show that a program would miss changes. That is one refusal
+    /// for each protected path, and none for somebody who looks at a page of the history.
+    fn record_refusal(&mut self, path: &str) {
+        let Consumer { server, ids, options, .. } = self.consumer;
+        let rules = server.rules();
+        if !options.records_briefly
+            && rules.access.is_active()
+            && let Some(top) = rules.access.table().protected_top(path)
+            && self.checked_tops.insert(top.to_owned())
+        {
+            rules.may_read(path, &AclList::open(), ids);
+        }
     }
 
     /// Whether a change that the consumer has asked for was left out.

@@ -137,10 +137,10 @@ impl Since {
             "now" => Some(Since::Now),
             _ => TimedPosition::parse(text, time_ms).map(Since::Position),
         };
-        since.or_else(|| time_ms(text).map(Since::Time)).ok_or_else(|| {
+        since.or_else(|| time_ms(text).or_else(|| ago_ms(text)).map(Since::Time)).ok_or_else(|| {
             invalid(format!(
                 "{name} is {text:?}, but must be a position (0x1a:2@1772357467455), a zxid (0x1a or \
-                 26), a time (2026-03-01T09:30:00Z), oldest or now"
+                 26), a time (2026-03-01T09:30:00Z), an age (5m), oldest or now"
             ))
         })
     }
@@ -150,6 +150,11 @@ fn time_ms(text: &str) -> Option<i64> {
     // An unescaped `+` of a time zone arrives as a space.
     let time = text.replace(' ', "+").parse().or_else(|_| text.parse::<Timestamp>());
     time.ok().map(Timestamp::as_millisecond)
+}
+
+fn ago_ms(text: &str) -> Option<i64> {
+    let age_ms = ops::values::duration_with_unit(text).ok()?.as_millis();
+    Some(server::control::wall_ms() - i64::try_from(age_ms).ok()?)
 }
 
 fn path(text: &str) -> Result<String, RouteError> {

@@ -2,24 +2,18 @@
 
 use std::time::{Duration, Instant};
 
-use proto::Zxid;
-
 pub(super) const WINDOW: Duration = Duration::from_secs(1);
-/// The most transactions in a window. The core records every transaction for a feed, also those
-/// outside its subtree.
-const TXNS_MAX: i64 = 3000;
 
-/// What a feed has sent and read in the current window.
+/// What a feed has sent in the current window.
 pub(super) struct Rate {
     changes_max: usize,
     changes: usize,
     began: Instant,
-    began_at: Zxid,
 }
 
 impl Rate {
-    pub(super) fn new(changes_max: usize, position: Zxid) -> Self {
-        Rate { changes_max, changes: 0, began: Instant::now(), began_at: position }
+    pub(super) fn new(changes_max: usize) -> Self {
+        Rate { changes_max, changes: 0, began: Instant::now() }
     }
 
     /// Counts a change, and returns whether it may be sent.
@@ -29,11 +23,10 @@ impl Rate {
     }
 
     /// Whether the feed must skip to the present. Call it after each read.
-    pub(super) fn is_exceeded(&mut self, position: Zxid) -> bool {
-        let txns = i64::from(position.counter()) - i64::from(self.began_at.counter());
-        let is_exceeded = self.changes > self.changes_max || txns > TXNS_MAX;
+    pub(super) fn is_exceeded(&mut self) -> bool {
+        let is_exceeded = self.changes > self.changes_max;
         if self.began.elapsed() >= WINDOW {
-            *self = Rate::new(self.changes_max, position);
+            *self = Rate::new(self.changes_max);
         }
         is_exceeded
     }

@@ -88,7 +88,9 @@ async fn with_code(response: Response) -> Response {
         if bytes.is_empty() {
             json!({ "error": head.status.canonical_reason() })
         } else {
-            json!({ "error": String::from_utf8_lossy(&bytes) })
+            // What follows this prefix names the parameter and the cause.
+            let text = String::from_utf8_lossy(&bytes);
+            json!({ "error": text.trim_start_matches("Failed to deserialize query string: ") })
         }
     });
     complete_error(&mut body, head.status);

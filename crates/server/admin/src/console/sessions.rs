@@ -7,9 +7,14 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::response::Response;
 use config::ConsoleMode;
+use ops::subtree::path::OWN_NODES;
 use peer::auth::primary_ids;
+use proto::{Id, perms};
 use rbac::Capability;
+use serde::Deserialize;
 use serde_json::json;
+use server::control::super_id;
+use tree::NodeId;
 
 use crate::authorization::access::Access;
 use crate::changes;
@@ -18,10 +23,20 @@ use crate::http::route_error::json_response;
 use crate::sessions::SessionQuery;
 
 const EPHEMERALS_MAX: usize = 1000;
+/// How many children of an unreadable root are tried as the caller's home.
+const HOMES_TRIED: usize = 1000;
+
+#[derive(Deserialize)]
+pub(super) struct OwnQuery {
+    /// Say whether anything knows the caller's password.
+    #[serde(default)]
+    verify: bool,
+}
 
 pub(super) async fn own(
     State(admin): State<Arc<Admin>>,
     Extension(access): Extension<Access>,
+    Query(query): Query<OwnQuery>,
 ) -> Response {
     let server = &admin.server;
     let config = admin.server.config();
@@ -34,7 +49,8 @@ pub(super) async fn own(
         .into_iter()
         .filter(|capability| access.authorize(*capability).is_ok());
     let has_actions = mode == ConsoleMode::ReadWrite && config.is_distributed();
-    json_response(&json!({
+    let sees_nodes = access.is_serving() && !needs_login;
+    let mut answer = json!({
         "mode": mode.name(),
         "server": config.ensemble.my_id.map_or(0, |id| id.0),
         "standalone": !config.is_distributed(),
@@ -49,7 +65,39 @@ pub(super) async fn own(
         "may_administer": access.authorize(Capability::Administer).is_ok(),
         "capabilities": Vec::from_iter(capabilities.map(Capability::name)),
         "history": changes::require_enabled(server).is_ok(),
-    }))
+        "home": sees_nodes.then(|| home(&access)).flatten().unwrap_or_else(|| "/".to_owned()),
+    });
+    if query.verify {
+        answer["login_known"] = (!needs_login && is_login_known(&access)).into();
+    }
+    json_response(&answer)
+}
+
+/// Where a caller starts who may not read the root.
+fn home(access: &Access) -> Option<String> {
+    let may_read = |path: &&str| access.would_allow(path, path, perms::READ);
+    if may_read(&"/") {
+        return None;
+    }
+    let table = access.server().rules().access.table();
+    if let Some(granted) = table.document().granted_paths().into_iter().find(may_read) {
+        return Some(granted.to_owned());
+    }
+    let tree = access.server().tree();
+    let children = tree.child_ids(NodeId::ROOT).take(HOMES_TRIED).map(|id| tree.node(id));
+    let children = children.map(|node| (format!("/{}", node.name()), node.acl()));
+    let readable = children.filter(|(path, acl)| path != OWN_NODES && access.may_read(path, acl));
+    readable.map(|(path, _)| path).min()
+}
+
+/// Any name and password are an identity. They mean something only to the super user's digest, a stored
+/// user or an ACL.
+fn is_login_known(access: &Access) -> bool {
+    let server = access.server();
+    let table = server.rules().access.table();
+    let is_in_acl = |id: &Id| id.scheme() == "digest" && server.tree().has_acl_for(id);
+    let mut ids = access.ids().iter();
+    ids.any(|id| *id == super_id() || table.password_user(id).is_some() || is_in_acl(id))
 }
 
 pub(super) async fn other(

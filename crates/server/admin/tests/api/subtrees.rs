@@ -25,7 +25,10 @@ async fn a_copy_and_a_move_keep_data_acls_and_counters() {
     client.create("/a/queue/binary", &[0, 255][..]).await.unwrap();
     client.create("/a/queue/live", CreateMode::Ephemeral).await.unwrap();
     let plan = http.ok("POST /api/copy?path=/a&to=/new/b&dry_run=true", "").await;
-    assert_eq!(plan, json!({ "nodes": 3, "ephemerals": 1, "warnings": [], "dry_run": true }));
+    let paths = ["/new/b", "/new/b/queue", "/new/b/queue/binary"];
+    let expected =
+        json!({ "nodes": 3, "ephemerals": 1, "warnings": [], "dry_run": true, "paths": paths });
+    assert_eq!(plan, expected);
     assert_eq!(client.exists("/new").await.unwrap(), None);
     http.ok("POST /api/copy?path=/a&to=/new/b", "").await;
     fixture.http.refuses("POST /api/node?path=/new/other", "", "403 no_permission").await;

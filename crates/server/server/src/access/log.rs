@@ -185,8 +185,12 @@ impl AccessLog {
 
     fn describe(&self, attempt: Attempt<'_>) -> String {
         let Attempt { caller, capability, operation, .. } = attempt;
-        let is_user = |id: &&Id| {
-            !matches!(id.scheme(), "ip" | "super" | token::SCHEME) && !audit::repeats_digest(id)
+        // Where the token decides, no server has checked the name in a digest.
+        let is_by_token = holds_token(&self.rules, caller);
+        let is_user = |id: &&Id| match id.scheme() {
+            "ip" | "super" | token::SCHEME => false,
+            "digest" if is_by_token => false,
+            _ => !audit::repeats_digest(id),
         };
         let name = |id: &Id| format!("{}:{}", id.scheme(), self.rules.user_name(id));
         let users = Vec::from_iter(primary_ids(caller.ids).filter(is_user).map(name)).join(",");

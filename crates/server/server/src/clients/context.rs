@@ -36,6 +36,8 @@ pub(crate) struct Clients {
     pub(crate) four_letter: Mailbox<FourLetterRequest>,
     pub(crate) admin_server: OnceLock<HandoverSink>,
     pub(crate) connections: Arc<ConnectionLimits>,
+    /// Each connection that has a session and is not the admin port's own holds a clone.
+    pub(super) session_count: Arc<()>,
     pub(crate) throttle: ConnectionThrottle,
     pub(crate) path_stats: Option<PathStats>,
     pub(super) tenant_limits: TenantLimits,
@@ -51,6 +53,11 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
+    /// The connections with a session, without those of the console and its API.
+    pub(crate) fn sessions(&self) -> u32 {
+        u32::try_from(Arc::strong_count(&self.session_count) - 1).unwrap_or(u32::MAX)
+    }
+
     /// `polls` has one entry for each I/O thread.
     pub(crate) fn new(
         shared: &Shared,
@@ -73,6 +80,7 @@ impl Clients {
                 listeners.max_cnxns,
                 descriptors_max(),
             )),
+            session_count: Arc::default(),
             throttle: ConnectionThrottle::new(config.connection_throttle.clone(), now_ms, seed),
             path_stats: config.path_stats.clone().map(PathStats::new),
             tenant_limits: TenantLimits::default(),

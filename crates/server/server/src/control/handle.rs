@@ -212,6 +212,10 @@ impl ServerHandle {
         self.clients.connections.count()
     }
 
+    pub(crate) fn session_count(&self) -> u32 {
+        self.clients.sessions()
+    }
+
     pub(crate) fn connection_drop_probability(&self) -> f64 {
         self.clients.throttle.drop_chance()
     }

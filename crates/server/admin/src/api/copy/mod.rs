@@ -17,7 +17,8 @@ use self::plan::Plan;
 use crate::api::error::{Error, Result, is_outcome_unknown};
 use crate::api::jobs::to_completion;
 use crate::api::memory::{parents_bytes, request_bytes};
-use crate::api::request::{Caller, NodePath};
+use crate::api::node::require_same;
+use crate::api::request::{Caller, NodePath, PATHS_SHOWN, ShownZxid};
 use crate::json_response;
 
 /// A transaction is in its parts, its request, the send buffer and the request's future.
@@ -33,6 +34,7 @@ pub(crate) struct Parameters {
     dry_run: bool,
     #[serde(default)]
     confirm: bool,
+    czxid: Option<ShownZxid>,
 }
 
 pub(crate) async fn copy_subtree(caller: Caller, Query(query): Query<Parameters>) -> Result {
@@ -44,8 +46,9 @@ pub(crate) async fn move_subtree(caller: Caller, Query(query): Query<Parameters>
 }
 
 async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
-    let Parameters { path, to, dry_run, confirm } = query;
+    let Parameters { path, to, dry_run, confirm, czxid } = query;
     let plan = Plan::new(&caller, &path, &to, action).await?;
+    require_same(&path, &plan.top().stat, czxid)?;
     let nodes = &plan.nodes.list;
     let request_max_bytes = caller.access.request_max_bytes();
     let moving = plan.moving;
@@ -71,10 +74,14 @@ async fn run(caller: Arc<Caller>, query: Parameters, action: Action) -> Result {
             late_acls.take_along(&caller, &plan).await?;
         }
     }
-    Ok(json_response(&json!({
+    let mut answer = json!({
         "nodes": nodes.len(),
         "ephemerals": plan.ephemerals,
         "warnings": plan.warnings,
         "dry_run": dry_run,
-    })))
+    });
+    if dry_run {
+        answer["paths"] = nodes.iter().take(PATHS_SHOWN).map(|node| &*node.target).collect();
+    }
+    Ok(json_response(&answer))
 }

@@ -42,6 +42,8 @@ pub(in crate::clients) struct Conn {
     /// The connection was accepted on `secureClientPort`.
     pub(in crate::clients) is_on_secure_port: bool,
     pub(in crate::clients) lifecycle: Lifecycle,
+    /// See `Clients::sessions`.
+    pub(in crate::clients) session_count: Option<std::sync::Arc<()>>,
     pub(in crate::clients) activity: Activity,
 
     // Who the client is, and what it may do.
@@ -89,6 +91,7 @@ impl Conn {
             tls: None,
             is_on_secure_port: false,
             lifecycle: Lifecycle::default(),
+            session_count: None,
             activity: Activity::new(timeout_ms, now_ms),
             identities: Identities::of_address(address.ip().to_canonical()),
             logins: Logins::default(),

@@ -144,6 +144,8 @@ impl IoThread<'_> {
                 );
                 conn.activity.negotiated(timeout_ms);
                 let is_created = conn.lifecycle.establish(session);
+                let is_client = !conn.identities.is_http_caller();
+                conn.session_count = is_client.then(|| self.clients.session_count.clone());
                 if is_created {
                     let op = OpCode::CreateSession;
                     self.handler.answered(conn, op, 0, zxid, false, received_us);

@@ -165,7 +165,9 @@ impl RequestHandler<'_> {
                 let usage =
                     Usage { bytes_in: part.bytes() * weight, ..Usage::of_operations(op, weight) };
                 self.load.recorder.add_path(part.path, usage);
-                paths.push(subtrees(part.path).last().unwrap_or_default().into());
+                let path: Box<str> = subtrees(part.path).last().unwrap_or_default().into();
+                self.load.recorder.add_use(conn.session_id(), path.clone(), usage);
+                paths.push(path);
             }
             at += 1;
         });
@@ -224,7 +226,9 @@ fn label<'c>(conn: &'c mut Conn, rules: &Rules) -> &'c Arc<ClientLabel> {
     let session = conn.session_id();
     let count = conn.identities.ids().len();
     conn.load.label.take_if(|(label, ids)| label.session != session || *ids != count);
-    let new =
-        || (Arc::new(ClientLabel::new(session, conn.address, conn.identities.ids(), rules)), count);
+    let new = || {
+        let label = ClientLabel::new(session, conn.address, conn.identities.ids(), rules);
+        (Arc::new(ClientLabel { is_console: conn.identities.is_http_caller(), ..label }), count)
+    };
     &conn.load.label.get_or_insert_with(new).0
 }

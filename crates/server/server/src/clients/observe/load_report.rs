@@ -15,6 +15,7 @@ use peer::ConnId;
 use proto::SessionId;
 use queues::Mailbox;
 
+use super::path_users;
 use crate::clients::{Clients, IoMessage};
 use crate::observe::load::{ClientLabel, Interval, LoadHistory, Usage, subtrees};
 use crate::shared::Shared;
@@ -29,7 +30,7 @@ const WATCHED_PATHS_MAX: usize = 4096;
 const PAUSE_FACTOR: u32 = 4;
 const PAUSE_MAX: Duration = Duration::from_millis(500);
 
-type Connected = (ConnId, Arc<ClientLabel>);
+pub(super) type Connected = (ConnId, Arc<ClientLabel>);
 
 /// The load of all I/O threads, and the queue of the thread that reports it.
 #[derive(Default)]
@@ -114,7 +115,7 @@ fn add_load(report: &mut Report, shared: &Shared, clients: &Clients, query: &Que
         add_rates(load, interval, report.window_seconds, server);
     }
     if let Some(text) = &query.search {
-        load.search(text);
+        load.search(text, &path_users::find(shared, &clients.load.history, &connected, text));
     }
     load.rank(query.sort, query.rows);
 }
@@ -174,10 +175,14 @@ fn add_connections(load: &mut Load, shared: &Shared, connected: &[Connected], se
         };
         for ((_, client), figures) in some.iter().zip(held) {
             let client = client.to_report(server);
-            load.total.add(&figures);
-            load.addresses.push(AddressRow { address: client.address.clone(), figures });
-            let identities = client.identities.iter().cloned();
-            load.identities.extend(identities.map(|identity| IdentityRow { identity, figures }));
+            // Looking at the clients must not add one.
+            if !client.console {
+                load.total.add(&figures);
+                load.addresses.push(AddressRow { address: client.address.clone(), figures });
+                let identities = client.identities.iter().cloned();
+                load.identities
+                    .extend(identities.map(|identity| IdentityRow { identity, figures }));
+            }
             load.sessions.push(SessionRow { client, figures });
         }
     }

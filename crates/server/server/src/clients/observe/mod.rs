@@ -5,4 +5,5 @@ pub(super) mod audit;
 pub(super) mod load_report;
 pub(super) mod local_stats;
 mod namespaces;
+mod path_users;
 pub(super) mod timing;

@@ -22,6 +22,7 @@ pub struct Counters {
     latency_avg_ms: Option<f64>,
     sync_count: Option<i64>,
     sync_sum_ms: Option<i64>,
+    /// Those of clients, without the console's own.
     pub(crate) connections: Option<u32>,
     pub(crate) outstanding: Option<i64>,
     pub(crate) nodes: Option<usize>,
@@ -52,7 +53,7 @@ impl Counters {
             latency_avg_ms: Some(stats.latency.average()),
             sync_count: Some(sync_count),
             sync_sum_ms: Some(sync_sum_ms),
-            connections: Some(server.connection_count()),
+            connections: Some(server.session_count()),
             outstanding: Some(stats.in_process.load(Relaxed).max(0)),
             nodes: Some(nodes),
             watches: Some(watches),
@@ -76,7 +77,8 @@ impl Counters {
         Some(Counters {
             requests: srvr.field("Received:")?.parse().ok(),
             latency_avg_ms: average.and_then(|text| text.parse().ok()),
-            connections: srvr.number("Connections:"),
+            // One of them is the connection that has asked.
+            connections: srvr.number("Connections:").map(|all: u32| all.saturating_sub(1)),
             outstanding: srvr.number("Outstanding:"),
             nodes: srvr.number("Node count:"),
             ..Counters::default()
@@ -97,6 +99,7 @@ mod tests {
             (counters.requests, counters.latency_avg_ms, counters.nodes),
             (Some(17), Some(1.25), Some(7))
         );
+        assert_eq!(counters.connections, Some(1));
         assert_eq!((counters.sync_count, counters.memory_bytes), (None, None));
         assert!(Counters::parse("This ZooKeeper instance is not currently serving").is_none());
     }

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use admin_types::query::WINDOW_MAX_S;
+use proto::SessionId;
 
 use super::client::ClientLabel;
 use super::top_table::TopTable;
@@ -18,6 +19,8 @@ pub(crate) struct Interval {
     pub(crate) addresses: TopTable<IpAddr>,
     pub(crate) identities: TopTable<Arc<str>>,
     pub(crate) paths: TopTable<Arc<str>>,
+    /// Which session has asked for which path, for searches.
+    pub(crate) uses: TopTable<(SessionId, Box<str>)>,
 }
 
 impl Interval {
@@ -39,6 +42,7 @@ impl Interval {
         self.addresses.add_all(&other.addresses);
         self.identities.add_all(&other.identities);
         self.paths.add_all(&other.paths);
+        self.uses.add_all(&other.uses);
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use proto::SessionId;
+
 use super::client::ClientLabel;
 use super::history::{Interval, LoadHistory};
 use super::usage::Usage;
@@ -50,6 +52,11 @@ impl Recorder {
     pub(crate) fn add_path(&mut self, path: &[u8], usage: Usage) {
         let paths = &mut self.interval.get_or_insert_default().paths;
         subtrees(path).for_each(|subtree| paths.add(subtree, || subtree.into(), usage));
+    }
+
+    pub(crate) fn add_use(&mut self, session: SessionId, path: Box<str>, usage: Usage) {
+        let key = (session, path);
+        self.interval.get_or_insert_default().uses.add(&key, || key.clone(), usage);
     }
 
     pub(crate) fn add_client(&mut self, client: &Arc<ClientLabel>, usage: Usage) {
