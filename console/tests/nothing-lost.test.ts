@@ -270,3 +270,20 @@ test("a password is no digest, and Back to another node asks before it drops the
   await answerQuestion(page, "accept", back);
   await expect(dialog).toHaveCount(0);
 });
+
+test("a recursive ACL change opens no node that its preview has not shown", async ({ page, cluster }) => {
+  await cluster.create("/opened/a");
+  await page.goto(cluster.url("tree", { path: "/opened" }));
+  const dialog = page.getByRole("dialog");
+  await button(page, "Edit the ACL").click();
+  await dialog.getByLabel("ACL", { exact: true }).fill("world:anyone:cdra");
+  await dialog.getByRole("checkbox").check();
+  await button(dialog, "Preview").click();
+  await expect(dialog.getByRole("status").getByRole("listitem")).toHaveText(["/opened", "/opened/a"]);
+  await cluster.create("/opened/secret", "", ["ip:127.0.0.1:cdrwa"]);
+  await button(dialog, "Change 2 nodes").click();
+  await expect(dialog.getByRole("alert")).toContainText("has changed this subtree");
+  expect((await cluster.node("/opened/secret")).acl).toEqual(["ip:127.0.0.1:cdrwa"]);
+  await button(dialog, "Preview").click();
+  await confirm(page, "Change 3 nodes");
+});

@@ -119,9 +119,9 @@ test("a search can be repeated, stays in its subtree, and finds a pasted path", 
 test("a difference far into a long line is shown", async ({ page, cluster }) => {
   const line = (end: string) => `${"x".repeat(50_000)}${end}`;
   await cluster.create("/long-line", line("old"));
-  await cluster.shell(["set", "/long-line", line("new")]);
+  await cluster.api("PUT", "node", { path: "/long-line" }, { data: `# note\n${line("new")}`, version: -1 });
   await page.goto(cluster.url("history", { path: "/long-line", tab: "versions" }));
-  await expect(page.getByTestId("diff").locator(".added, .removed")).toHaveText([/xold$/, /xnew$/]);
+  await expect(page.getByTestId("diff").locator(".added, .removed")).toHaveText([/xold$/, /note$/, /xnew$/]);
 });
 
 test("a quiet subtree is followed whole beside a busy one", async ({ page, launch }) => {
@@ -158,6 +158,9 @@ test("roles: the history adds no refusals, the plan names open paths, and a user
   await cluster.api("POST", "access", {}, { action: "dry_run" });
   await page.goto(cluster.url("history"));
   await expect(row(page, "/apps/own/key")).toBeVisible();
+  const polled = page.waitForResponse(/api\/revision/);
+  await page.goto(cluster.url("history", { path: "/apps/own/key", tab: "versions" }));
+  await polled;
   const { servers } = await cluster.api<{ servers: ServerRefusals[] }>("GET", "access/refusals");
   expect(servers.flatMap(({ refusals }) => refusals)).toEqual([]);
 
@@ -166,11 +169,18 @@ test("roles: the history adds no refusals, the plan names open paths, and a user
   await expect(page.getByRole("dialog")).toContainText(/stay OPEN .* among them \/apps\/other, \/free\./);
   await confirm(page, "Enable");
   await cluster.run(["role", "grant", "nobody", "--path", "/", "--permissions", "none", "--yes"]);
+  for (const path of ["/absent", "/free"])
+    await cluster.run(["role", "grant", "app", "--path", path, "--permissions", "r"]);
   await button(page, "Sign out").click();
   await signIn(page, app);
   await page.getByRole("link", { name: "Tree", exact: true }).click();
   await expect(treeItem(page, "own")).toHaveAttribute("aria-selected", "true");
   await expect(treeItem(page, "key")).toBeVisible();
+  await expect(treeItem(page, "free")).toBeVisible();
+  await page.getByRole("searchbox", { name: "Search" }).fill("free");
+  await button(page, "Search").click();
+  await page.getByRole("link", { name: "Not searched: /free" }).click();
+  await expect(card(page, "Search results").getByRole("listitem")).toHaveText([/^\/free/]);
 });
 
 test("a session is found by a path that it uses, and limited from its dialog", async ({ page, launch }) => {
@@ -206,4 +216,15 @@ test("the tree shows the sizes of du on request", async ({ page, cluster }) => {
   await expect(treeItem(page, "light")).toContainText("1 node · 2 B");
   const rows = card(page, "Sizes").locator("tbody tr");
   await expect(rows).toHaveText(["/sized42 KiB", "/sized/heavy22 KiB", "/sized/light12 B"]);
+});
+
+test("a link of the super user does not make another password right", async ({ page, shared }) => {
+  const login = `digest:${SUPER.user}:${SUPER.password}`;
+  await page.goto(await shared.run(["console", "--admin", shared.server(1).admin, "--auth", login]));
+  await expect(button(page, "Sign out")).toBeVisible();
+  await button(page.getByRole("banner"), "Sign in").click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("User", { exact: true }).fill("mistyped");
+  await button(dialog, "Sign in").click();
+  await expect(dialog.getByRole("alert")).toContainText("No user and no ACL");
 });

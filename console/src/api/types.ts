@@ -9,8 +9,8 @@ export interface Session {
   sign_in_required: boolean;
   administrator: boolean;
   capabilities: string[];
-  /** The root, or else the first path that the user may read. */
-  home: string;
+  /** The highest paths that are open to a user who may not read the root. */
+  homes: string[];
   /** Whether a user or an ACL has this password. It is told only on request. */
   login_known?: boolean;
   may_transfer: boolean;
@@ -158,6 +158,13 @@ export interface Node {
   stat: Stat;
   acl: string[];
   readable: boolean;
+}
+
+/** Changes with a node and with the access to it. */
+export interface Revision {
+  mzxid: string | null;
+  aversion: number | null;
+  readable: boolean[];
 }
 
 /** The figures are null for a child that cannot be read. */

@@ -9,6 +9,7 @@ import { Text } from "./text";
 const MAX_CHANGED_LINES = 2000;
 const MAX_LINE_LENGTH = 20_000;
 const CONTEXT_LENGTH = 80;
+const OPPOSITES: Record<string, string> = { "+": "-", "-": "+" };
 const LINE_CLASSES: Record<string, string> = { "+": "added", "-": "removed", "@": "muted", "\\": "muted" };
 
 type Data = Uint8Array | null;
@@ -44,26 +45,24 @@ function differences(before: Uint8Array, after: Uint8Array): string[] | undefine
   ]);
 }
 
-/** A long line is shown from shortly before where it differs from the line that replaces it, or that it replaces. */
+/** A long line is shown from shortly before where it differs from the most similar line of the other value. */
 function withLongLinesCut(lines: string[]): string[] {
-  const counterparts = new Map<number, number>();
-  let removed: number[] = [];
-  for (const [index, line] of lines.entries()) {
-    const replaced = line.startsWith("+") ? removed.shift() : undefined;
-    if (replaced !== undefined) counterparts.set(index, replaced).set(replaced, index);
-    if (line.startsWith("-")) removed.push(index);
-    if (line.startsWith(" ")) removed = [];
-  }
-  return lines.map((line, index) => {
+  return lines.map((line) => {
     if (line.length <= MAX_LINE_LENGTH) return line;
-    const other = lines[counterparts.get(index) ?? -1] ?? "";
-    let column = 1;
-    while (column < line.length && line[column] === other[column]) column++;
+    const others = lines.filter((other) => other.charAt(0) === OPPOSITES[line.charAt(0)]);
+    const column = Math.max(1, ...others.map((other) => firstDifference(line, other)));
     const start = Math.max(1, column - CONTEXT_LENGTH);
     const end = start + MAX_LINE_LENGTH;
     const skipped = start > 1 ? `…[${start - 1}]…` : "";
     return `${line.charAt(0)}${skipped}${line.slice(start, end)}${end < line.length ? "…" : ""}`;
   });
+}
+
+/** The column, behind the sign with which each line begins. */
+function firstDifference(line: string, other: string): number {
+  let column = 1;
+  while (column < line.length && line[column] === other[column]) column++;
+  return column;
 }
 
 /** Both values as lines: hex if one is binary, and indented if both are JSON that differs in more than layout. */

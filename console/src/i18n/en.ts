@@ -312,6 +312,7 @@ export const en = {
     scope: "Search in",
     scopes: { both: "Names and values", name: "Names", data: "Values" },
     narrow: (path: string) => `Only below ${path}`,
+    elsewhere: (path: string) => `Not searched: ${path}`,
     nothingYet: "Nothing found so far",
     results: "Search results",
     found: (number: number) => counted(number, "match", "matches"),
@@ -339,6 +340,8 @@ export const en = {
       "This changes 1 node; its children keep their ACLs. Without an entry for yourself you lose access to it.",
     masked: "The password hashes are hidden from you, because you lack the admin permission on this node.",
     conflict: "Somebody else has changed the ACL meanwhile, so yours was not saved. It is now:",
+    recursiveConflict:
+      "Somebody else has changed this subtree meanwhile, so nothing was saved. The ACL of its top is now:",
     recursive: "Also set it on every node below",
     recursiveEffect:
       "The ACLs of the nodes below are replaced. Without an entry for yourself you lose access to all of them.",
@@ -482,7 +485,7 @@ export const en = {
     found: (number: number, writer: string, time: string) => `${writer} deleted ${nodes(number)} at ${time}.`,
     submit: (number: number) => `Restore ${nodes(number)}`,
     done: (number: number) => `Restored ${nodes(number)}.`,
-    kept: "Others have written these nodes since, so they stay as they are. Undelete in History can overwrite them.",
+    kept: "Others have created or written these nodes since, so they stay as they are. Undelete in History can overwrite them.",
   },
   load: {
     requests: "Requests/s",

@@ -99,6 +99,10 @@ export const PLANS: Catalog = {
       "a client has created {path} again as a container, which the server removes when it has no child left. To make it persistent, stop that client, delete the node and restore it again",
       "有客户端已将 {path} 重新创建为容器节点，它没有子节点后会被服务器删除。如需使其成为持久节点，请停止该客户端，删除此节点后再次恢复",
     ],
+    [
+      "/{path} was kept: another client has written it meanwhile",
+      "/{path} 保持不变：其他客户端在此期间写入了它",
+    ],
     ["/{path} was not deleted: it has got a child meanwhile", "/{path} 未删除：它在此期间有了子节点"],
     [
       "{gap:historyGap}; another server or a backup may have all of it",

@@ -28,7 +28,7 @@ export function GrantRoleDialog({
   const [permissions, setPermissions] = useState<Permission[]>([]);
   const [capabilities, setCapabilities] = useState<Capability[]>([]);
   const isTaken = !role && roles.some((other) => other.name === name);
-  const grant = path ? { path: normalize(path.trim()), permissions: permissions.join("") || "none" } : {};
+  const grant = path ? { path: normalize(path.trimEnd()), permissions: permissions.join("") || "none" } : {};
   const missing = CAPABILITIES.filter((capability) => !role?.capabilities.includes(capability));
   return (
     <ChangeDialog
@@ -51,7 +51,7 @@ export function GrantRoleDialog({
       <Field
         label={t.columns.path}
         value={path}
-        onInput={setPath}
+        onInput={(typed) => setPath(typed.trimStart())}
         required={permissions.length > 0}
         placeholder="/app"
         hint={t.roles.pathHint}

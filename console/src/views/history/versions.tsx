@@ -1,8 +1,8 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { decode } from "../../api/data";
-import { get } from "../../api/http";
 import { useQuery } from "../../api/query";
-import type { Change, Node } from "../../api/types";
+import { useRevision } from "../../api/revision";
+import type { Change } from "../../api/types";
 import { ActionButton } from "../../components/action-button";
 import { Card } from "../../components/controls";
 import { Diff } from "../../components/diff";
@@ -19,7 +19,6 @@ import { writerColumn } from "./writer";
 
 /** Each can have a megabyte. */
 const SHOWN = 100;
-const POLL_MS = 3000;
 
 type Side = "from" | "to";
 
@@ -27,7 +26,7 @@ type Side = "from" | "to";
 export function Versions({ path, parameters }: { path: string; parameters: Parameters }) {
   const { until } = parameters;
   const query = useQuery([path, until], (signal) => readVersions(path, { last: SHOWN, until }, signal));
-  const present = useQuery([path], (signal) => get<Node>("node", { path }, signal), POLL_MS).data?.stat.mzxid;
+  const present = useRevision(path)?.mzxid;
   const changes = query.data?.changes ?? [];
   const values = changes.filter(hasValue);
   const latest = values.at(-1);

@@ -14,8 +14,8 @@ import { Versions } from "./versions";
 const TABS = ["changes", "versions"] as const;
 
 export function HistoryView({ parameters }: { parameters: Parameters }) {
-  const { home } = useSession();
-  const path = normalize(parameters.path ?? home);
+  const { homes } = useSession();
+  const path = normalize(parameters.path ?? homes[0] ?? "/");
   const tab = parameters.tab === "versions" ? "versions" : "changes";
   const [undeleting, setUndeleting] = useState<Undeleting>();
   return (

@@ -25,8 +25,8 @@ const COMMANDS = {
 };
 
 export function LocksView({ parameters }: { parameters: Parameters }) {
-  const { home } = useSession();
-  const path = normalize(parameters.path ?? home);
+  const { homes } = useSession();
+  const path = normalize(parameters.path ?? homes[0] ?? "/");
   const sort = SORTS.find((known) => known === parameters.sort) ?? SORTS[0];
   const { filter = "" } = parameters;
   const live = useQuery([path], (signal) => loadRecipes(path, signal), POLL_MS);

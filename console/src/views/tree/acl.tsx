@@ -73,6 +73,7 @@ export function AclField({ text, onInput }: { text: string; onInput: (text: stri
 interface Plan {
   nodes: number;
   paths?: string[];
+  plan?: string;
 }
 
 export function AclDialog({ node, onClose, onDone }: NodeDialogProps) {
@@ -89,7 +90,7 @@ export function AclDialog({ node, onClose, onDone }: NodeDialogProps) {
   const work = async () => {
     let changed = 1;
     const request = async ({ stat }: Node) => {
-      const query = recursive ? { path, recursive, dry_run: isDryRun } : { path };
+      const query = recursive ? { path, recursive, dry_run: isDryRun, plan: planned?.plan } : { path };
       const body = { acl, version: stat.aversion, czxid: stat.czxid };
       const result = await call<Plan>("PUT", "acl", { query, body });
       changed = result.nodes;
@@ -132,7 +133,7 @@ export function AclDialog({ node, onClose, onDone }: NodeDialogProps) {
       {newer && (
         <>
           {isReplaced && <p>{t.tree.replaced}</p>}
-          <Notice tone="bad">{t.acl.conflict}</Notice>
+          <Notice tone="bad">{recursive ? t.acl.recursiveConflict : t.acl.conflict}</Notice>
           <AclList acl={newer.acl} />
         </>
       )}

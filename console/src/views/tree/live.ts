@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type FeedState, follow } from "../../api/feed";
+import { useRevision } from "../../api/revision";
 import { visible } from "../../lib/activity";
 import { lineage, parentOf } from "../../lib/paths";
 import { useStore } from "../../lib/store";
@@ -9,9 +10,6 @@ import type { TreeModel } from "./model";
 /** The shortest pauses between two refreshes of what has changed, and of everything. */
 const PAUSE_MS = 1000;
 const FULL_PAUSE_MS = 5000;
-/** The feed leaves out a change that takes the user's access away, so only reading again shows it. */
-const RECHECK_MS = 3000;
-const RECHECKS_PER_FULL_REFRESH = 5;
 
 /** Keeps the tree and the selected node current: by the change feed, or by polling if that is disabled. */
 export function useLiveTree(
@@ -30,6 +28,15 @@ export function useLiveTree(
   const paths = lineage(selected);
   const denied = paths.findLastIndex((path) => model.listing(path)?.value.error?.code === "no_permission");
   const root = paths[denied + 1] ?? paths[0] ?? "/";
+
+  // The feed tells of a new value, but not of a lost permission.
+  const revision = useRevision(selected);
+  const access = revision && `${revision.mzxid === null} ${revision.aversion} ${revision.readable}`;
+  useEffect(() => {
+    if (!access) return;
+    latest.current.reloadSelected();
+    model.refresh(lineage(selected));
+  }, [access]);
 
   useEffect(() => {
     if (!shown) return undefined;
@@ -52,13 +59,6 @@ export function useLiveTree(
       if (!timer) refresh();
     };
 
-    let rechecks = 0;
-    const recheck = setInterval(() => {
-      due.node = true;
-      due.everything ||= ++rechecks % RECHECKS_PER_FULL_REFRESH === 0;
-      if (!timer) refresh();
-    }, RECHECK_MS);
-
     if (!history) gap();
     const stop =
       history &&
@@ -79,7 +79,6 @@ export function useLiveTree(
       );
     return () => {
       clearTimeout(timer);
-      clearInterval(recheck);
       if (stop) stop();
     };
   }, [model, root, history, shown]);

@@ -25,10 +25,10 @@ export type Row =
   | (Common & { kind: "error"; error: ApiError })
   | (Common & { kind: "more"; shown: number; total: number; filtered: boolean });
 
-/** The visible rows, from top to bottom. */
-export function rowsOf(model: TreeModel, selected: string): Row[] {
+/** The visible rows, from top to bottom. The way to each of the `known` paths is shown in any case. */
+export function rowsOf(model: TreeModel, known: string[]): Row[] {
   const rows: Row[] = [];
-  const towardsSelected = lineage(selected);
+  const ways = known.map(lineage);
 
   const add = (path: string, child: Child, level: number, position?: number, siblings?: number) => {
     const listing = model.listing(path)?.value;
@@ -50,13 +50,12 @@ export function rowsOf(model: TreeModel, selected: string): Row[] {
     const children = data?.children ?? [];
     const filtered = Boolean(model.listing(path)?.filter);
     const matching = data?.next ? -1 : children.length;
-    // The way to the selected node is shown also if it is on a later page, filtered out, or below a node that
-    // cannot be listed.
-    const next = towardsSelected[level - 1] === path ? towardsSelected[level] : undefined;
-    const unlisted =
-      next && (data?.next || error || filtered) && !children.some(({ name }) => name === nameOf(next));
-    if (unlisted && model.listing(next)?.value.error?.code !== "no_node") {
-      add(next, { name: nameOf(next), children: null, ephemeral: null }, level + 1);
+    // Such a node may be on a later page, filtered out, or below a node that cannot be listed.
+    const next = ways.flatMap((way) => (way[level - 1] === path && way[level]) || []);
+    for (const other of data?.next || error || filtered ? [...new Set(next)].sort() : []) {
+      const isListed = children.some(({ name }) => name === nameOf(other));
+      if (!isListed && model.listing(other)?.value.error?.code !== "no_node")
+        add(other, { name: nameOf(other), children: null, ephemeral: null }, level + 1);
     }
     for (const [index, each] of children.entries())
       add(childOf(path, each.name), each, level + 1, index + 1, filtered ? matching : data?.total);

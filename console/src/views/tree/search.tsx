@@ -8,7 +8,7 @@ import { Icon } from "../../components/icon";
 import { Loaded, Placeholder, WalkProgress } from "../../components/states";
 import { Name, shortened, spelledOut } from "../../components/text";
 import { t } from "../../i18n";
-import { normalize } from "../../lib/paths";
+import { isWithin, normalize } from "../../lib/paths";
 import { href, navigate, type Parameters } from "../../router";
 import { useSession } from "../../session";
 
@@ -76,7 +76,8 @@ export function SearchForm(props: { parameters: Parameters; selected: string; on
 }
 
 export function SearchResults({ parameters, selected }: { parameters: Parameters; selected: string }) {
-  const { home } = useSession();
+  const { homes } = useSession();
+  const home = homes.find((home) => isWithin(selected, home)) ?? homes[0] ?? "/";
   const text = parameters.q?.trim() ?? "";
   const isPath = text.startsWith("/") && parameters.in !== "data";
   const query = {
@@ -104,6 +105,13 @@ export function SearchResults({ parameters, selected }: { parameters: Parameters
         </span>
         <a href={href("tree", { path: selected })}>{t.search.back}</a>
       </p>
+      {homes
+        .filter((other) => !isWithin(query.path, other))
+        .map((other) => (
+          <a key={other} class="small" href={href("tree", { ...parameters, below: undefined, path: other })}>
+            {t.search.elsewhere(spelledOut(shortened(other)))}
+          </a>
+        ))}
       <Loaded query={result}>
         {(walk) => (
           <>

@@ -8,6 +8,7 @@ import { t } from "../../i18n";
 import { count, size } from "../../lib/format";
 import { parentOf } from "../../lib/paths";
 import { useStore } from "../../lib/store";
+import { useSession } from "../../session";
 import { PAGE, type TreeModel } from "./model";
 import { type Row, rowsOf } from "./rows";
 
@@ -27,7 +28,7 @@ export function Tree({ model, selected, shares, onSelect }: Props) {
   const element = useRef<HTMLDivElement>(null);
   const typed = useRef({ text: "", at: 0 });
   const [focused, setFocused] = useState(selected);
-  const rows = rowsOf(model, selected);
+  const rows = rowsOf(model, [selected, ...useSession().homes]);
   const indexOf = (key: string) => rows.findIndex((row) => row.key === key);
   const at = [focused, parentOf(focused), "/"].map(indexOf).find((index) => index >= 0) ?? 0;
 

@@ -38,8 +38,8 @@ const DIALOGS: Record<Task, ComponentType<NodeDialogProps>> = {
 };
 
 export function TreeView({ parameters }: { parameters: Parameters }) {
-  const { home } = useSession();
-  const path = normalize(parameters.path ?? home);
+  const { homes } = useSession();
+  const path = normalize(parameters.path ?? homes[0] ?? "/");
   const [model] = useState(() => new TreeModel());
   const node = useQuery([path], (signal) => get<Node>("node", { path }, signal));
   // The filter stays with its node, `of`, while the user looks at the matches. A leaf's siblings are filtered.
@@ -63,6 +63,7 @@ export function TreeView({ parameters }: { parameters: Parameters }) {
     navigate("tree", { path: target, ...(filter && isWithin(target, filtered) && { filter, of: filtered }) });
   const onDone = (target: string) => {
     setOpen(undefined);
+    setSized(undefined);
     model.refresh(model.expanded);
     if (target === path) node.reload();
     else select(target);

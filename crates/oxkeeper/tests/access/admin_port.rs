@@ -23,7 +23,7 @@ const READ_ONLY_COMMANDS: &str = "configuration connections dirs dump environmen
 const VERIFIED: &str = "GET /changes, GET /api/ensemble, \
     GET /api/changes, GET /api/children, GET /api/node, POST /api/node, PUT /api/node, \
     DELETE /api/node, PUT /api/acl, GET /api/count, GET /api/search, GET /api/export, \
-    GET /api/usage, POST /api/copy, POST /api/move, \
+    GET /api/revision, GET /api/usage, POST /api/copy, POST /api/move, \
     POST /api/import, GET /api/limits, GET /api/recipes, GET /api/{*rest}, POST /api/{*rest}, \
     PUT /api/{*rest}, DELETE /api/{*rest}, GET /api/figures";
 const ADMINISTRATORS: &str = "GET /load, GET /top_paths, GET /api/client, GET /api/clients, \

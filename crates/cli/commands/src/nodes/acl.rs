@@ -158,5 +158,5 @@ fn explain_change(error: client::Error, path: &str) -> Failure {
 
 /// The entries of an ACL as the user has typed them.
 pub(super) fn parse_acl(entries: &[String]) -> Result<AclList, Failure> {
-    subtree::parse_typed_acl(entries).map_err(Failure::invalid)
+    subtree::parse_typed_acl(entries, None).map_err(Failure::invalid)
 }

@@ -73,7 +73,8 @@ impl<'a> Search<'a> {
                 let state = self.state_at(&span, zxid)?;
                 source
                     .hold(state.tree.memory_bytes() + Subtree::memory_bytes(&state.tree, path))?;
-                return extract(state, path).map(Selection::One);
+                let Recovered { subtree, origin } = extract(state, path)?;
+                return Ok(Selection::One(Recovered { subtree: subtree.of_own_history(), origin }));
             }
             Undo::Deletion(id) => self.find(&span, Some(&|all| with_id(all, id)))?,
             Undo::Session(id) => {

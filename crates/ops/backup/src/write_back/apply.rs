@@ -2,14 +2,18 @@
 //!
 //! Counters follow the children, because the servers remove an empty container that has a counter.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use client::{Client, CreateMode, Error, ErrorCode, NewNode, Op, Pending};
+use futures_util::future::join_all;
+use ops::escape_controls;
 use ops::subtree::{self, Pipeline};
 use proto::jute::Limits;
 use proto::{AclList, EphemeralType, Id, Stat};
 
 use super::plan::{Action, Plan};
+use super::refill::refill;
 use super::{Node, acl};
 use crate::observer::{Observer, Unit};
 
@@ -18,6 +22,8 @@ const BATCH_BYTES: usize = 128 << 10;
 /// More than the fixed fields of a create request.
 const REQUEST_OVERHEAD_BYTES: usize = 64;
 const IN_FLIGHT_REQUESTS: usize = 256;
+/// Each may have a large value.
+const REFILLS_IN_FLIGHT: usize = 32;
 const IN_FLIGHT_BYTES: usize = 2 << 20;
 
 /// Returns warnings. `attempt` counts from 1.
@@ -34,8 +40,10 @@ pub(super) async fn apply(
         tolerated: Vec::new(),
     };
     let warnings = Vec::new();
-    let mut writer = Writer { client, plan, caller, pipeline, warnings, observer };
+    let mut writer =
+        Writer { client, plan, caller, pipeline, warnings, kept: HashSet::new(), observer };
     writer.delete_extras().await?;
+    writer.refill_parents().await?;
     writer.set_data().await?;
     let batch_bytes_max = BATCH_BYTES >> (2 * (attempt - 1));
     writer.create(batch_bytes_max).await?;
@@ -73,6 +81,8 @@ struct Writer<'a> {
     caller: Id,
     pipeline: Writes,
     warnings: Vec<String>,
+    /// The indexes of the planned refills that another client has forestalled.
+    kept: HashSet<usize>,
     observer: &'a dyn Observer,
 }
 
@@ -93,20 +103,41 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
+    async fn refill_parents(&mut self) -> Result<(), Error> {
+        let (client, plan) = (self.client, self.plan);
+        for some in Vec::from_iter(&plan.refills).chunks(REFILLS_IN_FLIGHT) {
+            let start = |&(&index, stat): &(&usize, &'a Stat)| {
+                let action = plan.actions[index];
+                let sets_acl = matches!(action, Action::Overwrite { sets_acl: true, .. });
+                let sets_data = matches!(action, Action::Overwrite { sets_data: true, .. });
+                let acl = sets_acl.then(|| self.first_acl(index));
+                refill(client, &plan.subtree.nodes[index], stat, acl, sets_data)
+            };
+            for (&(&index, _), is_done) in some.iter().zip(join_all(some.iter().map(start)).await) {
+                if !is_done? {
+                    let path = escape_controls(&plan.subtree.nodes[index].path);
+                    self.warnings
+                        .push(format!("{path} was kept: another client has written it meanwhile"));
+                    self.kept.insert(index);
+                }
+            }
+        }
+        Ok(())
+    }
+
     async fn set_data(&mut self) -> Result<(), Error> {
         let mut progress = self.observer.progress(Unit::NodesOverwritten, None);
-        // Unless the user has asked to overwrite, only what nobody has written is replaced.
-        let version = (!self.plan.args.overwrite).then_some(0);
-        for (index, node, action) in self.plan.nodes() {
+        let nodes =
+            self.plan.nodes().filter(|(index, _, _)| !self.plan.refills.contains_key(index));
+        for (index, node, action) in nodes {
             if let Action::Overwrite { sets_acl: true, .. } = action {
-                let reply = self.client.set_acl(&node.path, &self.first_acl(index), version);
+                let reply = self.client.set_acl(&node.path, &self.first_acl(index), None);
                 self.pipeline.send(reply, 0, &[]).await?;
             }
             if let Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true } =
                 action
             {
-                let version = version.filter(|_| matches!(action, Action::Overwrite { .. }));
-                self.pipeline.send(set(self.client, node, version), node.data.len(), &[]).await?;
+                self.pipeline.send(set(self.client, node), node.data.len(), &[]).await?;
                 progress.add(1);
             }
         }
@@ -137,7 +168,7 @@ impl<'a> Writer<'a> {
             if is_oversized(node) {
                 // If another client has created it meanwhile, its data must stay.
                 self.pipeline.drain().await?;
-                self.pipeline.send(set(self.client, node, None), bytes, &[]).await?;
+                self.pipeline.send(set(self.client, node), bytes, &[]).await?;
             }
             progress.add(1);
         }
@@ -184,7 +215,9 @@ impl<'a> Writer<'a> {
     async fn set_acls(&mut self) -> Result<(), Error> {
         let mut progress = self.observer.progress(Unit::AclsSet, None);
         for (index, node, action) in self.plan.nodes() {
-            if has_temporary_acl(self.plan, index) || matches!(action, Action::Finish { .. }) {
+            let is_due =
+                has_temporary_acl(self.plan, index) || matches!(action, Action::Finish { .. });
+            if is_due && !self.kept.contains(&index) {
                 let reply = self.client.set_acl(&node.path, &node.acl, None);
                 // An empty container may be gone already.
                 self.pipeline.send(reply, 0, &[ErrorCode::NoNode]).await?;
@@ -220,10 +253,10 @@ impl<'a> Writer<'a> {
     }
 }
 
-fn set(client: &Client, node: &Node, version: Option<i32>) -> Pending<Stat> {
+fn set(client: &Client, node: &Node) -> Pending<Stat> {
     match node.data.bytes() {
-        Some(data) => client.set(&node.path, data, version),
-        None => client.set_null(&node.path, version),
+        Some(data) => client.set(&node.path, data, None),
+        None => client.set_null(&node.path, None),
     }
 }
 

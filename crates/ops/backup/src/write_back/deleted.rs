@@ -146,6 +146,6 @@ impl Collector {
         }
         let top = index_of(&nodes, root)?;
         nodes[..top].iter_mut().for_each(|ancestor| ancestor.counter = 0);
-        Some(Subtree { nodes, top, ephemerals: self.ephemerals, granted })
+        Some(Subtree { nodes, top, ephemerals: self.ephemerals, granted, is_own: true })
     }
 }

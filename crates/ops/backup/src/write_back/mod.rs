@@ -7,6 +7,7 @@ mod acl;
 mod apply;
 mod deleted;
 mod plan;
+mod refill;
 mod report;
 mod run;
 
@@ -60,6 +61,9 @@ pub struct Subtree {
     ephemerals: usize,
     /// The paths that roles protected at that time, in and above the subtree.
     granted: Vec<String>,
+    /// It is from the history of the ensemble that it is written to, so that another czxid at a path
+    /// proves a deletion.
+    is_own: bool,
 }
 
 struct Node {
@@ -127,6 +131,7 @@ impl Subtree {
             top: 0,
             ephemerals: 0,
             granted: granted_paths(state, root),
+            is_own: false,
         };
         let mut parent = None;
         for (end, _) in root.match_indices('/').skip(1) {
@@ -152,6 +157,11 @@ impl Subtree {
             }
         }
         Some(subtree)
+    }
+
+    /// Marks it as taken from the history of the ensemble that it is written to.
+    pub(crate) fn of_own_history(self) -> Self {
+        Subtree { is_own: true, ..self }
     }
 
     /// What [`Subtree::of`] and a plan for it add to the tree, which keeps no whole paths.

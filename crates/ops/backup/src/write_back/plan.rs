@@ -8,6 +8,7 @@ use ops::subtree::path::is_within;
 use ops::{Fingerprint, counted, escape_controls, subtree};
 use proto::{AclList, Data, EphemeralType, Stat, path};
 
+use super::refill::{is_mere_parent, is_unwritten};
 use super::{Node, Subtree, WriteOptions, acl, join};
 use crate::observer::{Observer, Unit};
 
@@ -51,6 +52,8 @@ pub struct Plan<'a> {
     ungranted: Vec<&'a str>,
     /// The nodes that get their old value and ACL, but stay the containers that a client has made.
     containers: Vec<&'a str>,
+    /// The present stats of the nodes that are overwritten without `--overwrite`, by their indexes.
+    pub(super) refills: BTreeMap<usize, Stat>,
     /// Of the nodes that are overwritten.
     pub(super) fingerprint: Fingerprint,
 }
@@ -75,6 +78,7 @@ impl<'a> Plan<'a> {
             loosened: Vec::new(),
             ungranted: Vec::new(),
             containers: Vec::new(),
+            refills: BTreeMap::new(),
             fingerprint: Fingerprint::default(),
         };
         client.sync("/").await?;
@@ -206,15 +210,19 @@ impl<'a> Plan<'a> {
             Ok(((data, stat), acl)) => {
                 let sets_data = data != node.data;
                 let sets_acl = !subtree::is_same_acl(&acl, &node.acl);
+                let is_refilled = self.subtree.is_own
+                    && is_mere_parent(node, &stat)
+                    && (acl.is_open() || !sets_acl);
                 let action = if acl::is_temporary(&acl) && sets_acl {
                     // Any other data was written by someone else.
                     let may_set = data == Data::NULL || is_unwritten(&stat) || self.args.overwrite;
                     Action::Finish { sets_data: sets_data && may_set }
                 } else if node.is_only_parent || !(sets_data || sets_acl) {
                     Action::Same
-                } else if self.args.overwrite
-                    || (is_mere_parent(node, &stat) && (acl.is_open() || !sets_acl))
-                {
+                } else if self.args.overwrite || is_refilled {
+                    if !self.args.overwrite {
+                        self.refills.insert(index, stat);
+                    }
                     self.fingerprint.add((&node.path, stat.mzxid, stat.aversion));
                     if subtree::gained_permissions(&acl, &node.acl) != 0 {
                         self.loosened.push(&node.path);
@@ -331,13 +339,4 @@ impl<'a> Plan<'a> {
         self.extras.retain(|path| !needed.contains(path));
         Ok(())
     }
-}
-
-fn is_unwritten(stat: &Stat) -> bool {
-    stat.version == 0 && stat.data_length == 0
-}
-
-/// Whether a client has created the node again only to put a child below it, so that it holds nothing.
-fn is_mere_parent(old: &Node, now: &Stat) -> bool {
-    now.czxid != old.czxid && is_unwritten(now) && now.aversion == 0 && now.cversion != 0
 }

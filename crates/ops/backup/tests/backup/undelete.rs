@@ -390,8 +390,9 @@ fn a_parent_that_a_client_has_created_again_gets_its_value_and_acl() {
         client.create(path, b"", 0).unwrap();
     }
     shell.run("undelete --yes /app");
+    assert_eq!(client.get_data("/app", false).unwrap().0, b"/app");
     assert_eq!(client.get_data("/app/parent", false).unwrap().0, b"old");
     assert_eq!(client.get_acl("/app/parent").unwrap().0, locked());
-    // Without a child, somebody has wanted the node itself.
+    // It never had a child, so somebody has wanted the node itself.
     assert_eq!(client.get_data("/app/emptied", false).unwrap().0, b"");
 }

@@ -45,23 +45,29 @@ pub fn parse_acl(words: &[String]) -> Option<AclList> {
 }
 
 /// Parses an ACL that a user has typed. A password in the place of a digest would lock its user out.
-pub fn parse_typed_acl(words: &[String]) -> Result<AclList, &'static str> {
+/// `hash_len` is the length of the server's hashes, if that is known.
+pub fn parse_typed_acl(words: &[String], hash_len: Option<usize>) -> Result<AclList, &'static str> {
     let acl = parse_acl(words).filter(|_| !words.is_empty());
     let acl = acl.ok_or("an ACL must be SCHEME:ID:PERMISSIONS, such as world:anyone:r")?;
     let mut digests = acl.entries().iter().filter(|entry| entry.id.scheme() == "digest");
-    if digests.all(|entry| entry.id.text().split_once(':').is_some_and(|(_, hash)| is_hash(hash))) {
+    if digests.all(|entry| {
+        entry.id.text().split_once(':').is_some_and(|(_, hash)| is_hash(hash, hash_len))
+    }) {
         Ok(acl)
     } else {
         Err("a digest ACL holds a hash, not the password; log in as that user, and use auth::cdrwa")
     }
 }
 
-fn is_hash(text: &str) -> bool {
+fn is_hash(text: &str, hash_len: Option<usize>) -> bool {
     /// From MD5 to SHA-512.
     const HASH_BYTES: [usize; 6] = [16, 20, 28, 32, 48, 64];
+    let has_size = BASE64_STANDARD.decode(text).is_ok_and(|hash| HASH_BYTES.contains(&hash.len()));
+    // A generated password in hex is valid Base64 too.
+    let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
     // The server writes this for a stored user.
     text == "stored-password"
-        || BASE64_STANDARD.decode(text).is_ok_and(|hash| HASH_BYTES.contains(&hash.len()))
+        || (has_size && !is_hex && hash_len.is_none_or(|len| len == text.len()))
 }
 
 /// Whether the scheme `auth` stands for this identity. An address and the server's token are no login.
@@ -113,7 +119,12 @@ mod tests {
 
     #[test]
     fn a_typed_digest_must_be_a_hash() {
-        let parses = |id| parse_typed_acl(&[format!("digest:{id}:cdrwa")]).is_ok();
+        let parses = |id: &str| parse_typed_acl(&[format!("digest:{id}:cdrwa")], None).is_ok();
+        let of_md5 = ["digest:a:lK75jTNcA+U9vtVEw5vB5w==:r".to_owned()];
+        assert!(
+            parse_typed_acl(&of_md5, None).is_ok() && parse_typed_acl(&of_md5, Some(28)).is_err()
+        );
+        assert!(!parses(&format!("carol:{}", "9f".repeat(32))));
         assert!(parses("super:lK75jTNcA+U9vtVEw5vB51mj/w4=") && parses("app:stored-password"));
         for id in ["carol", "carol:x", "carol:mypassword", "carol:correct-horse-battery-staple-9"] {
             assert!(!parses(id), "{id}");

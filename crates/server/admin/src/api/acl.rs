@@ -5,6 +5,7 @@ use axum::extract::Query;
 use axum::http::StatusCode;
 use client::{AclList, ErrorCode, PageCursor, perms};
 use history::{Reservation, acl_bytes};
+use ops::Fingerprint;
 use ops::subtree::{self, Pipeline};
 use serde::Deserialize;
 use serde_json::json;
@@ -28,6 +29,8 @@ pub(crate) struct Parameters {
     recursive: bool,
     #[serde(default)]
     dry_run: bool,
+    /// The `plan` of a dry run.
+    plan: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -41,7 +44,7 @@ struct SetAcl {
 pub(crate) async fn set(caller: Caller, Query(query): Query<Parameters>, body: Bytes) -> Result {
     let request: SetAcl = parse_body(&body)?;
     caller.check_size(&query.path, None, &request.acl)?;
-    let acl = parse_acl(&request.acl)?;
+    let acl = parse_acl(&caller, &request.acl)?;
     if query.recursive || query.dry_run || request.czxid.is_some() {
         return to_completion(check_and_set(caller, query, request, acl)).await;
     }
@@ -69,7 +72,12 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
     let longest = below.iter().map(String::as_str).max_by_key(|path| path.len()).unwrap_or(top);
     caller.check_size(longest, None, &request.acl)?;
     let mut nodes = 1 + below.len();
+    let paths = || [top].into_iter().chain(below.iter().map(String::as_str));
+    let is_planned = query.dry_run || query.plan.is_some();
+    let opened =
+        if is_planned { opened_nodes(&caller, paths(), &acl) } else { Fingerprint::default() };
     if !query.dry_run {
+        opened.require(query.plan.as_deref())?;
         let bytes = request_bytes(longest.len() + acl_bytes(&acl));
         let (ahead, _requests) = caller.memory.reserve_up_to(WINDOW as usize, bytes);
         // The top comes first, so that a wrong version or an invalid ACL changes nothing.
@@ -78,10 +86,27 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
     }
     let mut answer = json!({ "nodes": nodes, "stat": stat_json(&stat) });
     if query.dry_run {
-        let paths = [top].into_iter().chain(below.iter().map(String::as_str));
-        answer["paths"] = paths.take(PATHS_SHOWN).collect();
+        answer["paths"] = paths().take(PATHS_SHOWN).collect();
+        answer["plan"] = opened.to_string().into();
     }
     Ok(json_response(&answer))
+}
+
+/// Of the nodes in which the new ACL allows somebody more.
+fn opened_nodes<'a>(
+    caller: &Caller,
+    paths: impl Iterator<Item = &'a str>,
+    acl: &AclList,
+) -> Fingerprint {
+    let mut fingerprint = Fingerprint::default();
+    for path in paths {
+        if let Some((stat, old)) = caller.access.peek(path)
+            && subtree::gained_permissions(&old, acl) != 0
+        {
+            fingerprint.add((path, stat.czxid, stat.aversion));
+        }
+    }
+    fingerprint
 }
 
 /// Returns how many nodes have changed, with the top.

@@ -36,6 +36,7 @@ use std::sync::Arc;
 use axum::extract::DefaultBodyLimit;
 use axum::middleware::from_fn;
 
+pub(crate) use self::request::PathQuery;
 use crate::Capability::{Administer, Observe, Operate, Restore};
 use crate::Requirement::{Capability, Client};
 use crate::Routes;

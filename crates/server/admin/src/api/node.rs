@@ -120,7 +120,10 @@ async fn create_node(caller: Caller, path: String, body: Bytes) -> Result {
     let request: Create = parse_body(&body)?;
     let data = parse_data(&request.data)?;
     caller.check_size(&path, data.as_deref(), request.acl.as_deref().unwrap_or_default())?;
-    let acl = request.acl.as_deref().map_or_else(|| Ok(AclList::open()), parse_acl)?;
+    let acl = request
+        .acl
+        .as_deref()
+        .map_or_else(|| Ok(AclList::open()), |acl| parse_acl(&caller, acl))?;
     let node = || {
         let mut node = NewNode::from(match request.mode {
             Mode::Persistent => CreateMode::Persistent,
@@ -208,6 +211,6 @@ fn parse_data(value: &Value) -> Result<Option<Vec<u8>>> {
     subtree::parse_data(value).ok_or_else(|| Error::bad_request(expected))
 }
 
-pub(crate) fn parse_acl(entries: &[String]) -> Result<AclList> {
-    subtree::parse_typed_acl(entries).map_err(Error::bad_request)
+pub(crate) fn parse_acl(caller: &Caller, entries: &[String]) -> Result<AclList> {
+    subtree::parse_typed_acl(entries, caller.access.digest_len()).map_err(Error::bad_request)
 }

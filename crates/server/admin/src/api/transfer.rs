@@ -66,7 +66,8 @@ impl Preview {
         let paths = if difference == Difference::Missing {
             &mut self.created
         } else {
-            self.fingerprint.add((path, caller.access.revision(path)));
+            let revision = caller.access.peek(path).map(|(stat, _)| (stat.mzxid, stat.aversion));
+            self.fingerprint.add((path, revision));
             &mut self.overwritten
         };
         if paths.len() < PATHS_SHOWN {

@@ -46,6 +46,8 @@ pub struct Access {
     security: Security,
     ids: Arc<[Id]>,
     digest: Option<Arc<[u8]>>,
+    /// Where the identities that `digest` has given begin in `ids`.
+    digest_ids_start: usize,
     /// Why the caller was an administrator when the request began.
     grant: Option<Grant>,
 }
@@ -69,6 +71,7 @@ impl Access {
             is_same_machine: net::is_same_machine(caller.address, caller.own.ip()),
             ids: Rules::initial_ids(address).into(),
             digest: None,
+            digest_ids_start: usize::MAX,
             grant: None,
         }
     }
@@ -89,6 +92,7 @@ impl Access {
                 let Outcome::Accepted(ids) = outcome else {
                     return Err(Refusal::Credentials(CredentialsError::DigestDisabled));
                 };
+                self.digest_ids_start = self.ids.len();
                 self.add_ids(&ids);
                 self.digest = Some(login.into());
                 Ok(())
@@ -277,6 +281,11 @@ impl Access {
     /// The caller's identities, its address among them.
     pub fn ids(&self) -> &Arc<[Id]> {
         &self.ids
+    }
+
+    /// The identities that the password in this request has given, without those of a link.
+    pub(crate) fn password_ids(&self) -> &[Id] {
+        self.ids.get(self.digest_ids_start..).unwrap_or_default()
     }
 
     /// `USER:PASSWORD`, if the caller has sent that.

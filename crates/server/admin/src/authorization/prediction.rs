@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use history::History;
-use proto::{EphemeralType, Stat, Zxid};
+use peer::auth::Outcome;
+use proto::{AclList, EphemeralType, Stat, Zxid};
 use rbac::Coverage;
 use tree::NodeId;
 
@@ -45,11 +46,18 @@ impl Access {
         Some(tree.node(tree.find(path)?).ephemeral_type())
     }
 
-    /// What tells a node's value and ACL from all earlier ones: its `mzxid` and `aversion`.
-    pub fn revision(&self, path: &str) -> Option<(Zxid, i32)> {
+    /// The stat and the ACL of a node, whoever may read them.
+    pub fn peek(&self, path: &str) -> Option<(Stat, AclList)> {
         let tree = self.server().tree();
-        let stat = tree.node(tree.find(path)?).stat();
-        Some((stat.mzxid, stat.aversion))
+        let node = tree.node(tree.find(path)?);
+        Some((node.stat(), node.acl().clone()))
+    }
+
+    /// The length of the hash in this server's digests, in Base64.
+    pub fn digest_len(&self) -> Option<usize> {
+        let login = self.server().rules().authenticate("digest", Some(b"a:b"), self.address());
+        let Outcome::Accepted(ids) = login else { return None };
+        Some(ids.first()?.text().split_once(':')?.1.len())
     }
 
     /// The descendants of `top` with their stats, parents first, up to and with the

@@ -9,6 +9,7 @@ pub(super) mod browser;
 mod figures;
 mod guard;
 mod overview;
+mod revision;
 mod sessions;
 pub(super) mod sign_in;
 
@@ -45,6 +46,7 @@ pub(super) fn routes(config: &Config, client_routes: Routes) -> Routes<Arc<Admin
         .route("POST /api/close-session", super::sessions::CLOSE, super::sessions::close)
         .route("GET /api/ensemble", Client, overview::get)
         .route("GET /api/figures", Client, figures::get)
+        .route("GET /api/revision", Client, revision::get)
         .route("GET /api/changes", Client, changes)
         .route(
             "POST /api/transfer-leader",

@@ -7,7 +7,7 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::response::Response;
 use config::ConsoleMode;
-use ops::subtree::path::OWN_NODES;
+use ops::subtree::path::is_within;
 use peer::auth::primary_ids;
 use proto::{Id, perms};
 use rbac::Capability;
@@ -23,8 +23,9 @@ use crate::http::route_error::json_response;
 use crate::sessions::SessionQuery;
 
 const EPHEMERALS_MAX: usize = 1000;
-/// How many children of an unreadable root are tried as the caller's home.
+/// How many children of an unreadable root are tried as the caller's homes.
 const HOMES_TRIED: usize = 1000;
+const HOMES_MAX: usize = 100;
 
 #[derive(Deserialize)]
 pub(super) struct OwnQuery {
@@ -65,7 +66,7 @@ pub(super) async fn own(
         "may_administer": access.authorize(Capability::Administer).is_ok(),
         "capabilities": Vec::from_iter(capabilities.map(Capability::name)),
         "history": changes::require_enabled(server).is_ok(),
-        "home": sees_nodes.then(|| home(&access)).flatten().unwrap_or_else(|| "/".to_owned()),
+        "homes": if sees_nodes { homes(&access) } else { Vec::new() },
     });
     if query.verify {
         answer["login_known"] = (!needs_login && is_login_known(&access)).into();
@@ -73,21 +74,27 @@ pub(super) async fn own(
     json_response(&answer)
 }
 
-/// Where a caller starts who may not read the root.
-fn home(access: &Access) -> Option<String> {
-    let may_read = |path: &&str| access.would_allow(path, path, perms::READ);
-    if may_read(&"/") {
-        return None;
-    }
-    let table = access.server().rules().access.table();
-    if let Some(granted) = table.document().granted_paths().into_iter().find(may_read) {
-        return Some(granted.to_owned());
-    }
+/// The highest nodes that a role or an ACL opens to this caller, if it may not read the root.
+fn homes(access: &Access) -> Vec<String> {
+    let rules = access.server().rules();
+    let table = rules.access.table();
     let tree = access.server().tree();
-    let children = tree.child_ids(NodeId::ROOT).take(HOMES_TRIED).map(|id| tree.node(id));
-    let children = children.map(|node| (format!("/{}", node.name()), node.acl()));
-    let readable = children.filter(|(path, acl)| path != OWN_NODES && access.may_read(path, acl));
-    readable.map(|(path, _)| path).min()
+    if access.may_read("/", tree.node(NodeId::ROOT).acl()) {
+        return Vec::new();
+    }
+    let children = tree.child_ids(NodeId::ROOT).take(HOMES_TRIED);
+    let children = children.map(|id| format!("/{}", tree.node(id).name()));
+    let granted = table.document().granted_paths().into_iter().map(str::to_owned);
+    let mut homes: Vec<String> = Vec::new();
+    for path in BTreeSet::from_iter(granted.chain(children)) {
+        let Some(acl) = tree.find(&path).map(|id| tree.node(id).acl()) else { continue };
+        // The name of a node that is open to all is known only to those who may list its parent.
+        let is_own = access.may_read(&path, acl) && !rules.allows(&path, acl, perms::READ, &[]);
+        if is_own && homes.len() < HOMES_MAX && !homes.iter().any(|home| is_within(&path, home)) {
+            homes.push(path);
+        }
+    }
+    homes
 }
 
 /// Any name and password are an identity. They mean something only to the super user's digest, a stored
@@ -96,7 +103,7 @@ fn is_login_known(access: &Access) -> bool {
     let server = access.server();
     let table = server.rules().access.table();
     let is_in_acl = |id: &Id| id.scheme() == "digest" && server.tree().has_acl_for(id);
-    let mut ids = access.ids().iter();
+    let mut ids = access.password_ids().iter();
     ids.any(|id| *id == super_id() || table.password_user(id).is_some() || is_in_acl(id))
 }
 

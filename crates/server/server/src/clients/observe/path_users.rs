@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::thread;
 
+use proto::WatcherKind;
+use proto::path::path_prefixes;
 use tree::WatcherSearch;
 
 use super::load_report::Connected;
-use crate::observe::load::LoadHistory;
+use crate::observe::load::{LoadHistory, subtrees};
 use crate::shared::Shared;
 
 /// The sessions that own an ephemeral at a path that begins with `text`, watch such a path, or have
@@ -22,8 +24,10 @@ pub(super) fn find(
     }
     let mut sessions = BTreeSet::new();
     let prefix = text.trim_end_matches('/');
+    // The requests for a deep node are recorded for its ancestor.
+    let recorded = subtrees(prefix.as_bytes()).last().unwrap_or(prefix);
     for interval in history.since(0) {
-        let uses = interval.uses.iter().filter(|((_, path), _)| path.starts_with(prefix));
+        let uses = interval.uses.iter().filter(|((_, path), _)| path.starts_with(recorded));
         sessions.extend(uses.map(|((session, _), _)| *session));
     }
     let mut search = WatcherSearch::new(prefix);
@@ -31,7 +35,12 @@ pub(super) fn find(
         thread::yield_now();
     }
     for (conn, client) in connected {
-        let mut is_user = search.found.contains(&conn.watcher());
+        let watches_from_above = || {
+            let watches = shared.watches();
+            let kind = WatcherKind::PersistentRecursive;
+            path_prefixes(prefix).any(|above| watches.contains(above, kind, conn.watcher()))
+        };
+        let mut is_user = search.found.contains(&conn.watcher()) || watches_from_above();
         if !is_user && !sessions.contains(&client.session) {
             shared
                 .tree()
