@@ -208,6 +208,7 @@ schedules! {
     partial_bridge
     partial_ring
     partial_star
+    partial_star_last_choice
     read_only_ahead
     read_only_refuses
     reconfig_ahead

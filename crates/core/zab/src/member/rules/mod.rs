@@ -250,11 +250,13 @@ fn other_candidate(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
             && !report.health().has_given_way
             && !is_foreign(report, voters.own)
     };
+    // Such a voter reaches no quorum, and would be elected in vain for ever. Java may still name it.
+    let stands_back = |server| voters.get(server).is_some_and(|report| report.vote.is_none());
     let histories = voters.others().filter(|(server, report)| stands(*server, report));
     histories
         .filter_map(|(server, report)| report.history(server))
         .filter(|(candidate, _)| *candidate != voters.me && voters.quorums.may_lead(*candidate))
-        .filter(|(_, end)| *end >= voters.own.history_end())
+        .filter(|(candidate, end)| !stands_back(*candidate) && *end >= voters.own.history_end())
         .max_by_key(|(candidate, end)| (*end, *candidate))
 }
 

@@ -66,7 +66,9 @@ fn report(server: ServerId, kind: Kind) -> Option<Report> {
     let restored = HistoryEnd::of_record(Zxid::new(RESTORED_EPOCH, 0));
     let (status, vote) = match kind {
         Kind::Absent => return None,
-        Kind::Sure(at) | Kind::GivenWay(at) => (status(Integrity::Intact, end(at), id(1)), None),
+        Kind::Sure(at) | Kind::GivenWay(at) => {
+            (status(Integrity::Intact, end(at), id(1)), Some((server, end(at))))
+        }
         Kind::Unsure(at) => (status(Integrity::Unsure, end(at), id(1)), None),
         Kind::Damaged(at) => {
             (status(Integrity::Damaged { had: Some(end(at)) }, end(0), id(1)), None)
@@ -180,11 +182,25 @@ fn a_server_that_has_given_way_votes_for_no_shorter_history_and_stands_in_the_en
             }
             [Stance::Second(candidate, its), later] => {
                 assert!(its >= end(at) && later == Stance::Second(candidate, its), "{kinds:?}");
-                assert_ne!(kinds[candidate.0 as usize - 1], Kind::OtherEnsemble, "{kinds:?}");
+                let kind = kinds[candidate.0 as usize - 1];
+                assert!(!matches!(kind, Kind::OtherEnsemble | Kind::GivenWay(_)), "{kinds:?}");
             }
             other => panic!("{kinds:?}: {other:?}"),
         }
     });
+}
+
+#[test]
+fn a_server_that_has_given_way_does_not_vote_for_one_that_stands_back() {
+    let [own, better, equal] = [(1, Kind::GivenWay(1)), (2, Kind::Sure(2)), (3, Kind::Sure(1))]
+        .map(|(id, kind)| report(ServerId(id), kind));
+    let stands_back = better.map(|report| Report { vote: None, ..report });
+    let beside = |third| {
+        with_reports([own.clone(), stands_back.clone(), third], |it| stance(it, search(true)))
+    };
+    assert_eq!(beside(equal), Stance::Second(ServerId(3), end(1)));
+    let java_that_votes_for_it = report(ServerId(2), Kind::Java(2));
+    assert_eq!(beside(java_that_votes_for_it), Stance::Stand);
 }
 
 #[test]
