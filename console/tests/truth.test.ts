@@ -61,11 +61,16 @@ test("the findings follow a member that returns at once, and no session is the c
 
 test("a node that its owner closes is no longer shown", async ({ page, cluster }) => {
   await cluster.create("/closing", "secret");
-  await page.goto(cluster.url("tree", { path: "/closing" }));
+  await cluster.create("/closing-too/listed");
+  await page.goto(cluster.url("tree", { path: "/closing-too" }));
+  await treeItem(page, "closing").click();
+  await expect(treeItem(page, "listed")).toBeVisible();
   await expect(page.getByText("Live", { exact: true })).toBeVisible();
   await expect(page.getByTestId("value")).toHaveText("secret");
   const acl = onlyFor({ user: "owner", password: "x" });
-  await cluster.api("PUT", "acl", { path: "/closing" }, { acl, version: -1 });
+  for (const path of ["/closing", "/closing-too"])
+    await cluster.api("PUT", "acl", { path }, { acl, version: -1 });
+  await expect(treeItem(page, "listed")).toHaveCount(0);
   await expect(page.getByRole("main").getByText("An ACL does not allow this")).toBeVisible();
   await expect(page.getByTestId("value")).toHaveCount(0);
 });

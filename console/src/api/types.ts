@@ -163,6 +163,7 @@ export interface Node {
 /** Changes with a node and with the access to it. */
 export interface Revision {
   mzxid: string | null;
+  pzxid: string | null;
   aversion: number | null;
   readable: boolean[];
 }

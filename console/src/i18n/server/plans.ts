@@ -103,6 +103,14 @@ export const PLANS: Catalog = {
       "/{path} was kept: another client has written it meanwhile",
       "/{path} 保持不变：其他客户端在此期间写入了它",
     ],
+    [
+      "/{path} was kept: resetting it needs WRITE and ADMIN",
+      "/{path} 保持不变：重置它需要 WRITE 和 ADMIN 权限",
+    ],
+    [
+      "/{path} was not reset, but its ACL may have changed; check that",
+      "/{path} 未重置，但它的 ACL 可能已改变，请检查",
+    ],
     ["/{path} was not deleted: it has got a child meanwhile", "/{path} 未删除：它在此期间有了子节点"],
     [
       "{gap:historyGap}; another server or a backup may have all of it",

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { decode } from "../../api/data";
 import { useQuery } from "../../api/query";
-import { useRevision } from "../../api/revision";
+import { getRevision, REVISION_POLL_MS } from "../../api/revision";
 import type { Change } from "../../api/types";
 import { ActionButton } from "../../components/action-button";
 import { Card } from "../../components/controls";
@@ -26,7 +26,7 @@ type Side = "from" | "to";
 export function Versions({ path, parameters }: { path: string; parameters: Parameters }) {
   const { until } = parameters;
   const query = useQuery([path, until], (signal) => readVersions(path, { last: SHOWN, until }, signal));
-  const present = useRevision(path)?.mzxid;
+  const present = useQuery([path], (signal) => getRevision(path, signal), REVISION_POLL_MS).data?.mzxid;
   const changes = query.data?.changes ?? [];
   const values = changes.filter(hasValue);
   const latest = values.at(-1);

@@ -1,6 +1,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type FeedState, follow } from "../../api/feed";
-import { useRevision } from "../../api/revision";
+import { useQuery } from "../../api/query";
+import { getRevision, REVISION_POLL_MS } from "../../api/revision";
+import type { Revision } from "../../api/types";
 import { visible } from "../../lib/activity";
 import { lineage, parentOf } from "../../lib/paths";
 import { useStore } from "../../lib/store";
@@ -29,14 +31,25 @@ export function useLiveTree(
   const denied = paths.findLastIndex((path) => model.listing(path)?.value.error?.code === "no_permission");
   const root = paths[denied + 1] ?? paths[0] ?? "/";
 
-  // The feed tells of a new value, but not of a lost permission.
-  const revision = useRevision(selected);
-  const access = revision && `${revision.mzxid === null} ${revision.aversion} ${revision.readable}`;
-  useEffect(() => {
-    if (!access) return;
-    latest.current.reloadSelected();
-    model.refresh(lineage(selected));
-  }, [access]);
+  // The feed covers one subtree, and leaves out a change that takes the user's access away.
+  const revisions = useRef(new Map<string, Revision>());
+  const compareRevisions = async (signal: AbortSignal) => {
+    const now = new Map<string, Revision>();
+    for (const path of new Set([latest.current.selected, ...model.expanded])) {
+      const before = revisions.current.get(path);
+      // A path that the server refuses must not stop the comparison of the others.
+      const revision = await getRevision(path, signal).catch(() => before);
+      signal.throwIfAborted();
+      if (!revision) continue;
+      now.set(path, revision);
+      if (JSON.stringify(revision) === JSON.stringify(before)) continue;
+      const listingOf = (it?: Revision) => JSON.stringify({ ...it, mzxid: null });
+      if (listingOf(revision) !== listingOf(before)) model.refresh([path]);
+      if (path === latest.current.selected) latest.current.reloadSelected();
+    }
+    revisions.current = now;
+  };
+  useQuery([model], compareRevisions, REVISION_POLL_MS);
 
   useEffect(() => {
     if (!shown) return undefined;

@@ -13,7 +13,7 @@ use proto::jute::Limits;
 use proto::{AclList, EphemeralType, Id, Stat};
 
 use super::plan::{Action, Plan};
-use super::refill::refill;
+use super::refill::{end_temporary_acl, refill};
 use super::{Node, acl};
 use crate::observer::{Observer, Unit};
 
@@ -81,7 +81,7 @@ struct Writer<'a> {
     caller: Id,
     pipeline: Writes,
     warnings: Vec<String>,
-    /// The indexes of the planned refills that another client has forestalled.
+    /// The indexes of the planned refills that were not made.
     kept: HashSet<usize>,
     observer: &'a dyn Observer,
 }
@@ -109,15 +109,14 @@ impl<'a> Writer<'a> {
             let start = |&(&index, stat): &(&usize, &'a Stat)| {
                 let action = plan.actions[index];
                 let sets_acl = matches!(action, Action::Overwrite { sets_acl: true, .. });
-                let sets_data = matches!(action, Action::Overwrite { sets_data: true, .. });
+                let sets_data = !matches!(action, Action::Overwrite { sets_data: false, .. });
                 let acl = sets_acl.then(|| self.first_acl(index));
                 refill(client, &plan.subtree.nodes[index], stat, acl, sets_data)
             };
-            for (&(&index, _), is_done) in some.iter().zip(join_all(some.iter().map(start)).await) {
-                if !is_done? {
+            for (&(&index, _), refusal) in some.iter().zip(join_all(some.iter().map(start)).await) {
+                if let Some(why) = refusal? {
                     let path = escape_controls(&plan.subtree.nodes[index].path);
-                    self.warnings
-                        .push(format!("{path} was kept: another client has written it meanwhile"));
+                    self.warnings.push(format!("{path} {why}"));
                     self.kept.insert(index);
                 }
             }
@@ -215,9 +214,12 @@ impl<'a> Writer<'a> {
     async fn set_acls(&mut self) -> Result<(), Error> {
         let mut progress = self.observer.progress(Unit::AclsSet, None);
         for (index, node, action) in self.plan.nodes() {
-            let is_due =
-                has_temporary_acl(self.plan, index) || matches!(action, Action::Finish { .. });
-            if is_due && !self.kept.contains(&index) {
+            let finishes = matches!(action, Action::Finish { .. });
+            if self.kept.contains(&index) {
+                if finishes {
+                    end_temporary_acl(self.client, node).await?;
+                }
+            } else if finishes || has_temporary_acl(self.plan, index) {
                 let reply = self.client.set_acl(&node.path, &node.acl, None);
                 // An empty container may be gone already.
                 self.pipeline.send(reply, 0, &[ErrorCode::NoNode]).await?;

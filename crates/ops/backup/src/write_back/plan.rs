@@ -52,7 +52,7 @@ pub struct Plan<'a> {
     ungranted: Vec<&'a str>,
     /// The nodes that get their old value and ACL, but stay the containers that a client has made.
     containers: Vec<&'a str>,
-    /// The present stats of the nodes that are overwritten without `--overwrite`, by their indexes.
+    /// The present stats of the nodes that are written without `--overwrite`, by their indexes.
     pub(super) refills: BTreeMap<usize, Stat>,
     /// Of the nodes that are overwritten.
     pub(super) fingerprint: Fingerprint,
@@ -216,6 +216,9 @@ impl<'a> Plan<'a> {
                 let action = if acl::is_temporary(&acl) && sets_acl {
                     // Any other data was written by someone else.
                     let may_set = data == Data::NULL || is_unwritten(&stat) || self.args.overwrite;
+                    if sets_data && may_set && !self.args.overwrite {
+                        self.refills.insert(index, stat);
+                    }
                     Action::Finish { sets_data: sets_data && may_set }
                 } else if node.is_only_parent || !(sets_data || sets_acl) {
                     Action::Same

@@ -17,36 +17,75 @@ pub(super) fn is_mere_parent(old: &Node, now: &Stat) -> bool {
     now.czxid != old.czxid && is_unwritten(now) && now.aversion == 0 && is_parent
 }
 
-/// Writes `acl`, if any, in place of the open one, and then the value, so that nobody reads that too
-/// early. Returns false if another client has written or replaced the node since it had `planned`.
+/// Writes `acl`, if any, and then the value, so that nobody reads that too early. Returns why it has
+/// not, if the node no longer has the stat `planned` or the caller lacks a permission.
 pub(super) async fn refill(
     client: &Client,
     node: &Node,
     planned: &Stat,
     acl: Option<AclList>,
     sets_data: bool,
-) -> Result<bool, Error> {
-    let seen = Seen::new(node.path.clone(), planned);
-    let mut is_closed = false;
+) -> Result<Option<&'static str>, Error> {
+    let path = node.path.as_str();
+    let changed = || Error::new(ErrorCode::BadVersion).at(path);
+    // `Some` once an ACL is replaced, with that ACL if it is known.
+    let mut replaced: Option<Option<AclList>> = None;
     let written = async {
-        seen.compare(client).await?;
+        let (synced, read) = (client.sync(path), client.acl(path));
+        synced.await?;
+        let (_, now) = read.await?;
+        if (now.mzxid, now.aversion) != (planned.mzxid, planned.aversion) {
+            return Err(changed());
+        }
         if let Some(acl) = acl {
-            is_closed = client.set_acl(&node.path, &acl, Some(0)).await?.czxid == planned.czxid;
+            // No guard can protect a change of the ACL, so the one that it replaces is read along.
+            let (before, after) = (client.acl(path), client.set_acl(path, &acl, Some(0)));
+            let (before, after) = (before.await.ok(), after.await?);
+            let before = before.filter(|(_, stat)| stat.czxid == after.czxid);
+            replaced = Some(before.map(|(acl, _)| acl));
+            if after.mzxid != planned.mzxid {
+                return Err(changed());
+            }
         }
         if sets_data {
+            let seen = Seen::new(path.to_owned(), planned);
             seen.set(client, node.data.bytes(), Limits::DEFAULT_MAX_BUFFER_BYTES).await?;
         }
-        Ok::<(), Error>(())
+        Ok(())
     };
-    match written.await {
-        Ok(()) => Ok(true),
-        Err(error) if error.code() == ErrorCode::BadVersion => {
-            if is_closed {
-                client.set_acl(&node.path, &AclList::open(), Some(1)).await?;
-            }
-            Ok(false)
+    let why = match written.await {
+        Ok(()) => return Ok(None),
+        Err(error) => match error.code() {
+            ErrorCode::BadVersion => "was kept: another client has written it meanwhile",
+            ErrorCode::NoAuth => "was kept: resetting it needs WRITE and ADMIN",
+            _ => return Err(error),
+        },
+    };
+    let is_as_before = match replaced {
+        None => true,
+        Some(None) => false,
+        Some(Some(before)) => client.set_acl(path, &before, Some(1)).await.is_ok(),
+    };
+    Ok(Some(if is_as_before {
+        why
+    } else {
+        "was not reset, but its ACL may have changed; check that"
+    }))
+}
+
+/// Gives a kept node its own ACL, unless another client has replaced the temporary one.
+pub(super) async fn end_temporary_acl(client: &Client, node: &Node) -> Result<(), Error> {
+    use ErrorCode::{BadVersion, NoAuth, NoNode};
+    let ended = async {
+        let (acl, stat) = client.acl(&node.path).await?;
+        if super::acl::is_temporary(&acl) {
+            client.set_acl(&node.path, &node.acl, Some(stat.aversion)).await?;
         }
-        Err(error) => Err(error),
+        Ok::<_, Error>(())
+    };
+    match ended.await {
+        Err(error) if matches!(error.code(), BadVersion | NoAuth | NoNode) => Ok(()),
+        result => result,
     }
 }
 
@@ -61,15 +100,18 @@ mod tests {
     async fn a_node_that_is_written_or_replaced_after_the_plan_stays_as_it_is() {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
-        for path in ["/written", "/replaced"] {
+        for path in ["/written", "/replaced", "/closed"] {
             client.create(path, "").await.unwrap();
             let planned = client.exists(path).await.unwrap().unwrap();
-            if path == "/written" {
-                client.set(path, b"theirs", None).await.unwrap();
-            } else {
-                client.delete(path, None).await.unwrap();
-                client.create(path, "theirs").await.unwrap();
+            match path {
+                "/written" => drop(client.set(path, b"theirs", None).await.unwrap()),
+                "/closed" => drop(client.set_acl(path, &AclList::read_only(), None).await.unwrap()),
+                _ => {
+                    client.delete(path, None).await.unwrap();
+                    client.create(path, "theirs").await.unwrap();
+                }
             }
+            let theirs = client.exists(path).await.unwrap();
             let node = Node {
                 path: path.to_owned(),
                 data: Data::new(b"old"),
@@ -80,9 +122,10 @@ mod tests {
                 children: Vec::new(),
                 is_only_parent: false,
             };
-            assert!(!refill(&client, &node, &planned, Some(node.acl.clone()), true).await.unwrap());
-            assert_eq!(client.get(path).await.unwrap().0.bytes(), Some(&b"theirs"[..]));
-            assert!(client.acl(path).await.unwrap().0.is_open());
+            let refusal = refill(&client, &node, &planned, Some(node.acl.clone()), true).await;
+            assert!(refusal.unwrap().unwrap().starts_with("was kept"), "{path}");
+            end_temporary_acl(&client, &node).await.unwrap();
+            assert_eq!(client.exists(path).await.unwrap(), theirs, "{path}");
         }
     }
 }

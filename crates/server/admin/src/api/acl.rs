@@ -75,7 +75,7 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
     let paths = || [top].into_iter().chain(below.iter().map(String::as_str));
     let is_planned = query.dry_run || query.plan.is_some();
     let opened =
-        if is_planned { opened_nodes(&caller, paths(), &acl) } else { Fingerprint::default() };
+        if is_planned { opened_nodes(&caller, top, &below, &acl) } else { Fingerprint::default() };
     if !query.dry_run {
         opened.require(query.plan.as_deref())?;
         let bytes = request_bytes(longest.len() + acl_bytes(&acl));
@@ -93,15 +93,14 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
 }
 
 /// Of the nodes in which the new ACL allows somebody more.
-fn opened_nodes<'a>(
-    caller: &Caller,
-    paths: impl Iterator<Item = &'a str>,
-    acl: &AclList,
-) -> Fingerprint {
+fn opened_nodes(caller: &Caller, top: &str, below: &[String], acl: &AclList) -> Fingerprint {
+    let parent_acl = |path| Some(caller.access.peek(subtree::path::parent(path)?)?.1);
     let mut fingerprint = Fingerprint::default();
-    for path in paths {
+    for path in [top].into_iter().chain(below.iter().map(String::as_str)) {
         if let Some((stat, old)) = caller.access.peek(path)
             && subtree::gained_permissions(&old, acl) != 0
+            // Locks come and go, and the preview has shown their parent.
+            && (path == top || stat.ephemeral_owner == 0 || parent_acl(path).as_ref() != Some(&old))
         {
             fingerprint.add((path, stat.czxid, stat.aversion));
         }

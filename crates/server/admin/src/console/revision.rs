@@ -27,6 +27,7 @@ pub(super) async fn get(
     let readable = path_prefixes(&path).take(DEPTH_MAX).map(|node| may(node, perms::READ));
     json_response(&json!({
         "mzxid": stat.map(|stat| stat.mzxid.to_string()),
+        "pzxid": stat.map(|stat| stat.pzxid.to_string()),
         "aversion": stat.map(|stat| stat.aversion),
         "readable": Vec::from_iter(readable),
     }))
