@@ -45,6 +45,9 @@ export function useLiveTree(
       if (JSON.stringify(revision) === JSON.stringify(before)) continue;
       const listingOf = (it?: Revision) => JSON.stringify({ ...it, mzxid: null });
       if (listingOf(revision) !== listingOf(before)) model.refresh([path]);
+      // The node's row is part of its parent's listing.
+      if (before && `${before.readable}` !== `${revision.readable}`)
+        model.refresh(lineage(path).slice(-2, -1));
       if (path === latest.current.selected) latest.current.reloadSelected();
     }
     revisions.current = now;

@@ -13,7 +13,7 @@ use proto::jute::Limits;
 use proto::{AclList, EphemeralType, Id, Stat};
 
 use super::plan::{Action, Plan};
-use super::refill::{end_temporary_acl, refill};
+use super::refill::refill;
 use super::{Node, acl};
 use crate::observer::{Observer, Unit};
 
@@ -133,8 +133,8 @@ impl<'a> Writer<'a> {
                 let reply = self.client.set_acl(&node.path, &self.first_acl(index), None);
                 self.pipeline.send(reply, 0, &[]).await?;
             }
-            if let Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true } =
-                action
+            if let Action::Overwrite { sets_data: true, .. }
+            | Action::Finish { sets_data: true, .. } = action
             {
                 self.pipeline.send(set(self.client, node), node.data.len(), &[]).await?;
                 progress.add(1);
@@ -211,22 +211,30 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
+    /// Replaces the temporary ACLs, except those that another client has changed.
     async fn set_acls(&mut self) -> Result<(), Error> {
+        use ErrorCode::{BadVersion, NoNode};
         let mut progress = self.observer.progress(Unit::AclsSet, None);
-        for (index, node, action) in self.plan.nodes() {
-            let finishes = matches!(action, Action::Finish { .. });
-            if self.kept.contains(&index) {
-                if finishes {
-                    end_temporary_acl(self.client, node).await?;
-                }
-            } else if finishes || has_temporary_acl(self.plan, index) {
-                let reply = self.client.set_acl(&node.path, &node.acl, None);
-                // An empty container may be gone already.
-                self.pipeline.send(reply, 0, &[ErrorCode::NoNode]).await?;
-                progress.add(1);
-            }
+        for (index, node, action) in self.plan.nodes().filter(|it| !self.kept.contains(&it.0)) {
+            let aversion = match action {
+                Action::Finish { aversion, .. } => Some(aversion),
+                _ if !has_temporary_acl(self.plan, index) => continue,
+                Action::Create => Some(0),
+                // A refill has set the ACL once. Any other node is overwritten on request.
+                _ => self.plan.refills.contains_key(&index).then_some(1),
+            };
+            let reply = self.client.set_acl(&node.path, &node.acl, aversion);
+            // An empty container may be gone already.
+            self.pipeline.send(reply, 0, &[NoNode, BadVersion]).await?;
+            progress.add(1);
         }
-        self.pipeline.drain().await
+        self.pipeline.drain().await?;
+        let is_changed = |error: &&Error| error.code() == BadVersion;
+        for path in self.pipeline.tolerated.iter().filter(is_changed).filter_map(Error::path) {
+            let path = escape_controls(path);
+            self.warnings.push(format!("{path} was kept: another client has written it meanwhile"));
+        }
+        Ok(())
     }
 
     fn first_acl(&self, index: usize) -> AclList {
@@ -298,5 +306,52 @@ impl Writes {
             Some((_, result)) => result?,
         }
         Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::{Data, Zxid};
+    use testkit::java::{ServerKind, ServerOptions};
+
+    use super::super::{Subtree, WriteOptions};
+    use super::*;
+    use crate::observer::Silent;
+
+    #[tokio::test]
+    async fn a_temporary_acl_that_is_changed_after_the_plan_stays_as_it_is() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        let temporary = acl::temporary(&AclList::read_only(), &Id::new("ip", "127.0.0.1"));
+        let args = WriteOptions {
+            dry_run: false,
+            overwrite: false,
+            prune: false,
+            max_sequence_steps: None,
+            partial: false,
+        };
+        for (path, data) in [("/written", Data::NULL), ("/unwritten", Data::new(b"old"))] {
+            let left = NewNode::from(CreateMode::Persistent).acl(temporary.clone());
+            client.create(path, left).await.unwrap();
+            let node = Node {
+                path: path.to_owned(),
+                data,
+                acl: AclList::read_only(),
+                kind: EphemeralType::Void,
+                czxid: Zxid(1),
+                counter: 0,
+                children: Vec::new(),
+                is_only_parent: false,
+            };
+            let (nodes, granted) = (vec![node], Vec::new());
+            let subtree = Subtree { nodes, top: 0, ephemerals: 0, granted, is_own: true };
+            let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+            assert!(matches!(plan.actions[0], Action::Finish { .. }), "{path}");
+            let closed: AclList = temporary.entries()[1..].to_vec().into();
+            client.set_acl(path, &closed, None).await.unwrap();
+            let warnings = apply(&client, &plan, 1, &Silent).await.unwrap();
+            assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
+            assert!(matches!(&warnings[..], [only] if only.contains("was kept")), "{warnings:?}");
+        }
     }
 }

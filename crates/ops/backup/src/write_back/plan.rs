@@ -22,6 +22,7 @@ pub(super) enum Action {
     /// An earlier run has left it with a temporary ACL.
     Finish {
         sets_data: bool,
+        aversion: i32,
     },
     Overwrite {
         sets_data: bool,
@@ -219,7 +220,7 @@ impl<'a> Plan<'a> {
                     if sets_data && may_set && !self.args.overwrite {
                         self.refills.insert(index, stat);
                     }
-                    Action::Finish { sets_data: sets_data && may_set }
+                    Action::Finish { sets_data: sets_data && may_set, aversion: stat.aversion }
                 } else if node.is_only_parent || !(sets_data || sets_acl) {
                     Action::Same
                 } else if self.args.overwrite || is_refilled {

@@ -73,22 +73,6 @@ pub(super) async fn refill(
     }))
 }
 
-/// Gives a kept node its own ACL, unless another client has replaced the temporary one.
-pub(super) async fn end_temporary_acl(client: &Client, node: &Node) -> Result<(), Error> {
-    use ErrorCode::{BadVersion, NoAuth, NoNode};
-    let ended = async {
-        let (acl, stat) = client.acl(&node.path).await?;
-        if super::acl::is_temporary(&acl) {
-            client.set_acl(&node.path, &node.acl, Some(stat.aversion)).await?;
-        }
-        Ok::<_, Error>(())
-    };
-    match ended.await {
-        Err(error) if matches!(error.code(), BadVersion | NoAuth | NoNode) => Ok(()),
-        result => result,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use proto::{Data, EphemeralType, Zxid};
@@ -124,7 +108,6 @@ mod tests {
             };
             let refusal = refill(&client, &node, &planned, Some(node.acl.clone()), true).await;
             assert!(refusal.unwrap().unwrap().starts_with("was kept"), "{path}");
-            end_temporary_acl(&client, &node).await.unwrap();
             assert_eq!(client.exists(path).await.unwrap(), theirs, "{path}");
         }
     }
