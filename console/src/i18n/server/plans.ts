@@ -104,6 +104,10 @@ export const PLANS: Catalog = {
       "/{path} 保持不变：其他客户端在此期间写入了它",
     ],
     [
+      "the ACL of {path} was not restored, and may still be the temporary one; check it, and undelete again to replace that",
+      "{path} 的 ACL 未恢复，可能仍是临时 ACL；请检查，如需替换临时 ACL，请再次恢复",
+    ],
+    [
       "/{path} was kept: resetting it needs WRITE and ADMIN",
       "/{path} 保持不变：重置它需要 WRITE 和 ADMIN 权限",
     ],

@@ -230,9 +230,16 @@ impl<'a> Writer<'a> {
         }
         self.pipeline.drain().await?;
         let is_changed = |error: &&Error| error.code() == BadVersion;
-        for path in self.pipeline.tolerated.iter().filter(is_changed).filter_map(Error::path) {
+        let changed = self.pipeline.tolerated.iter().filter(is_changed).filter_map(Error::path);
+        let unfinished = self.plan.nodes().filter(|(index, _, action)| {
+            self.kept.contains(index) && matches!(action, Action::Finish { .. })
+        });
+        for path in changed.chain(unfinished.map(|(_, node, _)| node.path.as_str())) {
             let path = escape_controls(path);
-            self.warnings.push(format!("{path} was kept: another client has written it meanwhile"));
+            self.warnings.push(format!(
+                "the ACL of {path} was not restored, and may still be the temporary one; check it, \
+                 and undelete again to replace that"
+            ));
         }
         Ok(())
     }
@@ -351,7 +358,7 @@ mod tests {
             client.set_acl(path, &closed, None).await.unwrap();
             let warnings = apply(&client, &plan, 1, &Silent).await.unwrap();
             assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
-            assert!(matches!(&warnings[..], [only] if only.contains("was kept")), "{warnings:?}");
+            assert!(warnings.last().unwrap().contains("was not restored"), "{warnings:?}");
         }
     }
 }
