@@ -98,6 +98,40 @@ def _close_race_in_semaphore_test(request: pytest.FixtureRequest, monkeypatch: p
     monkeypatch.setattr(Semaphore, "__init__", init)
 
 
+class _TurnCondition(threading.Condition):
+    """Lets the second holder of a lock announce itself only when the main thread waits for that."""
+
+    # The first holder has announced that it has the lock, and then that it is done.
+    _BETWEEN_HOLDERS = 2
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._announcements = 0
+        self._is_expected = threading.Event()
+
+    def __enter__(self) -> bool:
+        is_main = threading.current_thread() is threading.main_thread()
+        if not is_main and self._announcements == self._BETWEEN_HOLDERS:
+            self._is_expected.wait()
+        return super().__enter__()
+
+    def notify_all(self) -> None:
+        self._announcements += 1
+        super().notify_all()
+
+    def wait(self, timeout: float | None = None) -> bool:
+        if self._announcements == self._BETWEEN_HOLDERS:
+            self._is_expected.set()
+        return super().wait(timeout)
+
+
+@pytest.fixture(autouse=True)
+def _close_race_in_rw_lock_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """That test waits for a moment without a holder, and hangs if the next one has the lock by then."""
+    if request.node.nodeid.endswith("test_lock.py::KazooLockTests::test_rw_lock"):
+        monkeypatch.setattr(request.cls, "make_condition", _TurnCondition)
+
+
 @pytest.fixture(autouse=True)
 def _close_race_in_refused_login_tests(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Those tests expect start() to report the refusal. It does so only if its request was queued first."""
