@@ -22,7 +22,7 @@ const BATCH_BYTES: usize = 128 << 10;
 /// More than the fixed fields of a create request.
 const REQUEST_OVERHEAD_BYTES: usize = 64;
 const IN_FLIGHT_REQUESTS: usize = 256;
-/// Each may have a large value.
+/// Fewer than other requests, because each refill may carry a large value.
 const REFILLS_IN_FLIGHT: usize = 32;
 const IN_FLIGHT_BYTES: usize = 2 << 20;
 

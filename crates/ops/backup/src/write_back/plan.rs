@@ -55,7 +55,7 @@ pub struct Plan<'a> {
     containers: Vec<&'a str>,
     /// The present stats of the nodes that are written without `--overwrite`, by their indexes.
     pub(super) refills: BTreeMap<usize, Stat>,
-    /// Of the nodes that are overwritten.
+    /// A hash of the present state of the nodes that the plan overwrites.
     pub(super) fingerprint: Fingerprint,
 }
 

@@ -92,7 +92,7 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
     Ok(json_response(&answer))
 }
 
-/// Of the nodes in which the new ACL allows somebody more.
+/// A hash of the nodes in which the new ACL allows somebody more than the present one.
 fn opened_nodes(caller: &Caller, top: &str, below: &[String], acl: &AclList) -> Fingerprint {
     let parent_acl = |path| Some(caller.access.peek(subtree::path::parent(path)?)?.1);
     let mut fingerprint = Fingerprint::default();

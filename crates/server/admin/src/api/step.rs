@@ -35,7 +35,7 @@ pub(crate) struct Step<'a> {
 pub(crate) struct Node {
     pub path: String,
     pub children: i32,
-    /// Of its data.
+    /// The length of the node's data, in bytes.
     pub size: i32,
     pub data: Option<Data>,
 }

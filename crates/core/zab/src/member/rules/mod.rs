@@ -250,7 +250,8 @@ fn other_candidate(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
             && !report.health().has_given_way
             && !is_foreign(report, voters.own)
     };
-    // Such a voter reaches no quorum, and would be elected in vain for ever. Java may still name it.
+    // A candidate that casts no vote reaches no quorum, and would be elected in vain for ever.
+    // A Java voter may still vote for it, so the candidate's own report decides.
     let stands_back = |server| voters.get(server).is_some_and(|report| report.vote.is_none());
     let histories = voters.others().filter(|(server, report)| stands(*server, report));
     histories
