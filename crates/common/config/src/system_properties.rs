@@ -236,25 +236,25 @@ impl SystemProperties {
 
     /// Adds options, and those of the files that they name.
     fn add_options(&mut self, options: impl IntoIterator<Item = String>, origin: &Origin) {
-        let is_one_of =
-            |names: &[&str]| matches!(origin, Origin::Environment(name) if names.contains(name));
-        let has_launcher = !is_one_of(&READ_BY_JVM) && !is_one_of(&READ_BY_OPENJ9);
+        let has_launcher = !is_one_of(origin, &READ_BY_JVM) && !is_one_of(origin, &READ_BY_OPENJ9);
         // The launcher expands `@file` first, so such a file may name an options file of the JVM.
-        // Any variable may name one, because `migrate` passes Java's flags on in `_JAVA_OPTIONS`.
         let mut launched = Vec::new();
+        let mut unrecognized = None;
         for option in options {
-            match argument_file(&option) {
-                Some(path) => {
-                    let words = jvm_options::split_argument_file(&self.read_file(path, origin));
+            match argument_file(&option).map(|path| self.read_file(path)) {
+                Some(Ok(text)) => {
+                    let words = jvm_options::split_argument_file(&text);
                     // The file may go on with the main class and its arguments.
                     launched.extend(words.into_iter().take_while(|word| !is_main_class(word)));
                 }
+                Some(Err(reason)) if has_launcher => self.fail(origin, reason),
+                // To the JVM, `@file` is a word like any other that is no option.
+                Some(Err(reason)) => unrecognized = unrecognized.or(Some(reason)),
                 None => launched.push(option),
             }
         }
-        let mut unrecognized = None;
         if !has_launcher {
-            unrecognized = first_unrecognized(&launched, "");
+            unrecognized = unrecognized.or(first_unrecognized(&launched, ""));
         } else if *origin != Origin::Argument {
             // A command line goes on with a class or a file, but a variable has options only.
             self.refuse_main_class(&launched, origin);
@@ -265,18 +265,19 @@ impl SystemProperties {
                 words.push(option);
                 continue;
             };
-            match jvm_options::split_jvm_options(&self.read_file(path, origin)) {
-                Some(from_file) => {
+            match self.read_file(path).map(|text| jvm_options::split_jvm_options(&text)) {
+                Ok(Some(from_file)) => {
                     unrecognized =
                         unrecognized.or(first_unrecognized(&from_file, &format!(" of {path:?}")));
                     words.extend(from_file);
                 }
-                None => {
+                Ok(None) => {
                     self.fail(origin, format!("Unmatched quote in {path:?}. Close it or remove it"))
                 }
+                Err(reason) => self.fail(origin, reason),
             }
         }
-        if !is_one_of(&READ_BY_OPENJ9) {
+        if !is_one_of(origin, &READ_BY_OPENJ9) {
             self.note_unrecognized(unrecognized, &words, origin);
         }
         self.options.extend(words.iter().map(|word| (word.clone(), origin.clone())));
@@ -308,8 +309,8 @@ impl SystemProperties {
         }
     }
 
-    /// The text of an options file. It is empty after a failure, which is recorded.
-    fn read_file(&mut self, path: &str, origin: &Origin) -> String {
+    /// The text of an options file, or the message for one that cannot be read.
+    fn read_file(&mut self, path: &str) -> Result<String, String> {
         let file = self.other_directory.clone().unwrap_or_default().join(path);
         // What another process has read from a pipe is gone.
         let bytes = if self.other_directory.is_some() && file.exists() && !file.is_file() {
@@ -318,21 +319,18 @@ impl SystemProperties {
             bounded::read(&file, Limit::Config)
         };
         self.options_files.push(file);
-        match bytes {
-            Ok(bytes) => text::decode(&bytes),
-            Err(error) => {
-                let advice = "Correct the path or remove the option";
-                self.fail(
-                    origin,
-                    format!("the options file {path:?} cannot be read: {error}. {advice}"),
-                );
-                String::new()
-            }
-        }
+        bytes.map(|bytes| text::decode(&bytes)).map_err(|error| {
+            format!(
+                "the options file {path:?} cannot be read: {error}. Correct the path or remove the \
+                 option"
+            )
+        })
     }
 
     fn fail(&mut self, origin: &Origin, reason: String) {
-        self.unreadable.get_or_insert((origin.clone(), reason));
+        if !is_one_of(origin, &READ_BY_OPENJ9) {
+            self.unreadable.get_or_insert((origin.clone(), reason));
+        }
     }
 
     fn add_words<'a>(&mut self, words: impl IntoIterator<Item = &'a str>, origin: &Origin) {
@@ -391,6 +389,10 @@ impl SystemProperties {
             self.ignored.push(note);
         }
     }
+}
+
+fn is_one_of(origin: &Origin, variables: &[&str]) -> bool {
+    matches!(origin, Origin::Environment(name) if variables.contains(name))
 }
 
 /// The message for the first word that the JVM would not take for an option.

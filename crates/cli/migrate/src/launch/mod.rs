@@ -68,7 +68,11 @@ impl Launch {
         let flags = self.arguments.iter().skip(1).take_while(|word| !is_main_class(word));
         let (files, flags): (Vec<_>, Vec<_>) =
             flags.partition(|flag| flag.as_bytes().starts_with(b"@"));
-        let mut server = self.java_command().application.into_iter();
+        let JavaCommand { options, application, .. } = self.java_command();
+        // A file that cannot be read stays an argument, so that the server reports it.
+        let (unread, options): (Vec<_>, Vec<_>) =
+            options.into_iter().partition(|option| option.starts_with('@'));
+        let mut server = application.into_iter();
         let class = server.find(|word| is_main_class(word)).ok_or_else(|| {
             io::Error::other("Java's argument files no longer name its main class; restore them")
         })?;
@@ -76,20 +80,20 @@ impl Launch {
         // Supervisors look for the class in the process list.
         let mut arguments =
             vec![program.clone().into(), "server".into(), "--main-class".into(), class];
-        arguments.extend(flags.into_iter().filter(|flag| has_effect(flag)).cloned().chain(server));
+        arguments.extend(flags.into_iter().filter(|flag| has_effect(flag)).cloned());
+        arguments.extend(unread.into_iter().map(OsString::from).chain(server));
         let mut variables = self.without_script_variables();
         if !files.is_empty() {
             variables.retain(|variable| !variable.as_bytes().starts_with(b"_JAVA_OPTIONS="));
-            variables.push(self.flags_as_variable().into());
+            variables.push(self.flags_as_variable(&options).into());
         }
         Ok(Launch { program, arguments, variables, ..self.clone() })
     }
 
     /// All flags, with those of argument files, in the variable that overrides the command line.
     /// There they outlast the files, and their secrets stay out of the process list.
-    fn flags_as_variable(&self) -> String {
-        let flags =
-            self.java_command().options.into_iter().filter(|option| has_effect(option.as_ref()));
+    fn flags_as_variable(&self, options: &[String]) -> String {
+        let flags = options.iter().filter(|option| has_effect(option.as_ref()));
         let quoted = flags.map(|flag| format!("'{}'", flag.replace('\'', r#"'"'"'"#)));
         let words: Vec<_> = quoted.chain(self.variable("_JAVA_OPTIONS")).collect();
         format!("_JAVA_OPTIONS={}", words.join(" "))
@@ -182,7 +186,7 @@ impl User {
 }
 
 fn has_effect(flag: &OsStr) -> bool {
-    let starts = ["-D", "-javaagent:", "-XX:VMOptionsFile=", "@"];
+    let starts = ["-D", "-javaagent:", "-XX:VMOptionsFile=", "-XX:+IgnoreUnrecognizedVMOptions"];
     starts.iter().any(|start| flag.as_bytes().starts_with(start.as_bytes()))
 }
 

@@ -68,6 +68,26 @@ fn a_stray_word_is_refused_only_where_it_stops_java() {
     assert!(is_refused("JAVA_TOOL_OPTIONS", &strict_again));
 }
 
+/// The expected results are those of OpenJDK 17.
+#[test]
+fn a_broken_option_is_refused_only_where_it_stops_java() {
+    let is_refused = |name: &str, option: &str| {
+        let text = format!("-XX:+IgnoreUnrecognizedVMOptions {option}");
+        let variable = |asked: &str| (asked == name).then(|| text.clone());
+        config::SystemProperties::of_server(variable, &[]).unreadable_options().is_some()
+    };
+    for (name, refused) in [
+        ("JDK_JAVA_OPTIONS", [true, true, true]),
+        ("JAVA_TOOL_OPTIONS", [false, true, true]),
+        ("_JAVA_OPTIONS", [false, true, true]),
+        ("IBM_JAVA_OPTIONS", [false, false, false]),
+        ("OPENJ9_JAVA_OPTIONS", [false, false, false]),
+    ] {
+        let options = ["@/missing/flags", "-XX:VMOptionsFile=/missing/flags", "-Da='b"];
+        assert_eq!(options.map(|option| is_refused(name, option)), refused, "{name}");
+    }
+}
+
 #[test]
 fn a_stray_word_in_an_options_file_is_judged_as_the_jvm_does() {
     let dir = tempfile::tempdir().unwrap();
