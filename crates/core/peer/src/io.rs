@@ -284,7 +284,7 @@ pub enum StorageCommand {
     BeginRepair(RepairReason),
     /// Persist that the tree no longer counts as a copy.
     ConfirmCopy,
-    /// Persist that restored data has met older data without an ensemble id, such as Java's.
+    /// Persist that restored data has met a voter with other data.
     MarkOpposed,
     /// Truncate the log after `to`; zero empties the disk.
     Truncate {

@@ -172,7 +172,7 @@ pub struct Recovered {
     pub ensemble: Option<EnsembleId>,
     /// The leader whose snapshot its tree comes from, until other servers have confirmed that tree.
     pub copy_of: Option<ServerId>,
-    /// Whether restored data has met older data without an ensemble id, such as Java's.
+    /// Whether restored data has met a voter with other data.
     pub was_opposed: bool,
 }
 

@@ -101,7 +101,7 @@ pub struct State {
     /// Whether the history may have transactions from outside the ensemble: those of a standalone
     /// server, or of restored files.
     pub is_unsynchronized: bool,
-    /// Whether restored data has met older data without an ensemble id, such as Java's.
+    /// Whether restored data has met a voter with other data.
     pub was_opposed: bool,
     /// The history reaches at least this zxid.
     pub durable: Zxid,

@@ -45,20 +45,21 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
     let reaches_quorum = voters.is_quorum(has_answered);
     let reaches_any = voters.others().any(|(_, other)| has_answered(other));
     match own.integrity() {
-        // Java would take the restored history for the newest, so all have to answer first, or a
-        // quorum that is sure to be with it.
+        // Java would take the restored history for the newest, so that history needs a quorum that
+        // is sure to be with it, or the answers of all voters and no other data among them.
         Integrity::New if own.is_restored() => {
+            let is_opposed = is_opposed(voters);
+            let trusts_java = !is_opposed && !was_opposed;
             let is_with_it = |report: &Report| {
                 has_answered(report)
                     && report.integrity().may_vote()
                     && !is_foreign(report, own)
-                    && !(was_opposed && report.status.is_none())
+                    && (trusts_java || report.status.is_some())
             };
-            if is_opposed(voters) || !(voters.is_quorum(is_with_it) || voters.absent().is_empty()) {
-                Stance::StandBack
-            } else {
-                Stance::Stand
-            }
+            let has_support =
+                voters.is_quorum(is_with_it) || (voters.absent().is_empty() && !is_opposed);
+            let would_replace = voters.others().any(|(_, other)| predates_restore(other, own));
+            if has_support && !would_replace { Stance::Stand } else { Stance::StandBack }
         }
         // The few that it reaches would pass its vote on, and elect a server that cannot lead.
         Integrity::Intact if has_waited && reaches_any && !reaches_quorum => Stance::StandBack,
@@ -82,11 +83,13 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
     }
 }
 
-/// Whether this server has restored data, and a voter without an ensemble id, such as Java, has data
-/// from before that restore. The server stays out, and so misses that voter's writes. From then on no
-/// Java voter is sure: it may have lost them, and would not say so.
+/// Whether this server has restored data, and a voter has other data. The server stays out, and so
+/// misses that voter's writes. From then on no Java voter is sure: it may have lost them, and would not
+/// say so.
 pub(super) fn is_opposed(voters: &Voters<'_>) -> bool {
-    voters.others().any(|(_, other)| predates_restore(other, voters.own))
+    let has_other_data =
+        |(_, other): (_, &Report)| other.has_data() && is_foreign(other, voters.own);
+    voters.own.is_restored() && voters.others().any(has_other_data)
 }
 
 /// Whether this server, which looks for a leader, is empty where another has history.

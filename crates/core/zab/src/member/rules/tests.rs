@@ -274,6 +274,17 @@ fn restored_data_that_has_met_java_data_does_not_replace_it_with_the_vote_of_an_
 }
 
 #[test]
+fn restored_data_does_not_shut_out_a_voter_with_data_by_the_vote_of_java() {
+    use Kind::{EmptyJava, Restored, Sure};
+    with_voters([Restored, EmptyJava, Sure(1)], |voters| {
+        assert!(is_opposed(voters));
+        assert_eq!(stance(voters, search(true)), Stance::StandBack);
+    });
+    let of_quorum = with_voters([Restored, Restored, Sure(1)], |it| stance(it, search(true)));
+    assert_eq!(of_quorum, Stance::Stand);
+}
+
+#[test]
 fn an_ensemble_that_lacks_a_sure_voter_names_the_absent_one_beside_a_foreign_one() {
     let quorums = Quorums::new(Verifier::majority((1..=5).map(ServerId)).unwrap());
     let mut reports = Reports::default();
