@@ -104,8 +104,8 @@ export const PLANS: Catalog = {
       "/{path} 保持不变：其他客户端在此期间写入了它",
     ],
     [
-      "the ACL of {path} was not restored, and may still be the temporary one; check it, and undelete again to replace that",
-      "{path} 的 ACL 未恢复，可能仍是临时 ACL；请检查，如需替换临时 ACL，请再次恢复",
+      "the ACL of {path} was not restored, because another client has changed the node meanwhile; check that ACL",
+      "{path} 的 ACL 未恢复，因为其他客户端在此期间更改了该节点；请检查该 ACL",
     ],
     [
       "/{path} was kept: resetting it needs WRITE and ADMIN",

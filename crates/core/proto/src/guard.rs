@@ -1,78 +1,40 @@
-//! A part of a multi that fails it if a node is no longer the one that a client has read.
+//! Expected versions that fail a write if a node is no longer the one that a client has read.
 //!
-//! A version cannot tell a node from a later one of the same name, and does not count changes of the
-//! ACL. A guard is written as the check of a child that does not exist, with a version that no node
-//! has. So it passes through a chroot and through Java's followers, and a leader that does not know
-//! guards answers NONODE and changes nothing.
+//! A version cannot tell a node from a later one of the same name. A guard stands in its place: a
+//! checksum of fields of the stat, as a negative number. So it passes through a chroot and through
+//! Java's followers, and a leader that does not know guards answers BADVERSION and changes nothing.
 
 use crate::{Stat, Zxid};
 
-/// The version in the check that stands for a guard.
-pub const VERSION: i32 = -2;
+/// A check with this version passes on any path, if the leader knows guards.
+pub const PROBE: i32 = i32::MIN + 0x6f78;
 
-const NAME_PREFIX: &str = "oxkeeper-unchanged-";
-
-/// The most that a guard adds to the path of its node.
-pub const NAME_BYTES_MAX: usize = "/".len() + NAME_PREFIX.len() + 16 + 2 * (1 + 8);
-
-/// What a node must still have. A missing node passes, so that the write behind the guard reports it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Guard {
-    /// It differs after a write of the value, and in a node that was created again.
-    pub mzxid: Zxid,
-    pub counters: Option<Counters>,
+/// Requires the same node with the same value.
+pub fn of_value(mzxid: Zxid) -> i32 {
+    of_fields(&[mzxid.0])
 }
 
-/// The changes that leave a node's `mzxid` as it is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Counters {
-    pub aversion: i32,
-    /// See [`Stat::sequence_counter`].
-    pub sequence: i32,
+/// Requires the same node with the same ACL.
+pub fn of_acl(czxid: Zxid, aversion: i32) -> i32 {
+    of_fields(&[czxid.0, aversion.into()])
 }
 
-impl Guard {
-    /// Requires the same node with the same value.
-    pub fn of_value(mzxid: Zxid) -> Self {
-        Guard { mzxid, counters: None }
-    }
+/// Requires the same node with the same value and ACL, in which no child was created. A check with
+/// it also requires the permission to delete the node, so that a move can ask for that in advance.
+pub fn of_whole(stat: &Stat) -> i32 {
+    of_fields(&[stat.mzxid.0, stat.aversion.into(), stat.sequence_counter().into()])
+}
 
-    /// For a node that is to be moved. It also requires the same ACL, that no child was created,
-    /// and the permission to delete the node.
-    pub fn of_whole(stat: &Stat) -> Self {
-        let counters = Counters { aversion: stat.aversion, sequence: stat.sequence_counter() };
-        Guard { mzxid: stat.mzxid, counters: Some(counters) }
-    }
+/// Whether `expected` is a guard that a node with this stat passes.
+pub fn admits(expected: i32, stat: &Stat) -> bool {
+    [of_value(stat.mzxid), of_acl(stat.czxid, stat.aversion), of_whole(stat)].contains(&expected)
+}
 
-    /// Whether a node with this stat passes.
-    pub fn admits(self, stat: &Stat) -> bool {
-        self == Self::of_value(stat.mzxid) || self == Self::of_whole(stat)
-    }
-
-    /// The path of the check that guards `node`.
-    pub fn path(self, node: &str) -> String {
-        let path = format!("{}/{NAME_PREFIX}{:x}", node.trim_end_matches('/'), self.mzxid.0);
-        match self.counters {
-            Some(Counters { aversion, sequence }) => format!("{path}-{aversion:x}-{sequence:x}"),
-            None => path,
-        }
-    }
-
-    /// The node and the guard that the path of a check with [`VERSION`] stands for.
-    pub fn parse(path: &str) -> Option<(&str, Self)> {
-        let (node, name) = path.rsplit_once('/')?;
-        let counter = |hex: &str| u32::from_str_radix(hex, 16).ok().map(u32::cast_signed);
-        let fields = Vec::from_iter(name.strip_prefix(NAME_PREFIX)?.splitn(3, '-'));
-        let counters = match fields[1..] {
-            [] => None,
-            [aversion, sequence] => {
-                Some(Counters { aversion: counter(aversion)?, sequence: counter(sequence)? })
-            }
-            _ => return None,
-        };
-        let mzxid = Zxid(u64::from_str_radix(fields[0], 16).ok()?.cast_signed());
-        Some((if node.is_empty() { "/" } else { node }, Guard { mzxid, counters }))
-    }
+fn of_fields(fields: &[i64]) -> i32 {
+    let mut hasher = crc32fast::Hasher::new();
+    fields.iter().for_each(|field| hasher.update(&field.to_be_bytes()));
+    // The version -1 would match every node.
+    (hasher.finalize().cast_signed() | i32::MIN).min(-2)
 }
 
 #[cfg(test)]
@@ -80,17 +42,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_guard_is_read_as_it_was_written() {
-        let extreme = Stat { mzxid: Zxid(-1), aversion: -1, cversion: -2, ..Stat::default() };
-        for guard in [Guard::of_value(Zxid(0)), Guard::of_whole(&extreme)] {
-            for node in ["/", "/a", "/a/oxkeeper-unchanged-1"] {
-                let path = guard.path(node);
-                assert_eq!(Guard::parse(&path), Some((node, guard)));
-                assert!(crate::path::is_valid(&path) && path.len() <= node.len() + NAME_BYTES_MAX);
-            }
+    fn a_guard_notices_its_own_fields_only() {
+        let seen = Stat { czxid: Zxid(5), mzxid: Zxid(7), ..Stat::default() };
+        let guards = [of_value(seen.mzxid), of_acl(seen.czxid, seen.aversion), of_whole(&seen)];
+        for (now, passes) in [
+            (seen, [true, true, true]),
+            (Stat { mzxid: Zxid(8), ..seen }, [false, true, false]),
+            (Stat { aversion: 1, ..seen }, [true, false, false]),
+            (Stat { cversion: 2, ..seen }, [true, true, false]),
+            (Stat { czxid: Zxid::new(1, 5), mzxid: Zxid::new(1, 7), ..seen }, [false; 3]),
+        ] {
+            assert_eq!(guards.map(|guard| admits(guard, &now)), passes, "{now:?}");
         }
-        for fields in ["", "x", "1-2", "1-2-3-4", "1--2", "1/a"] {
-            assert_eq!(Guard::parse(&format!("/a/{NAME_PREFIX}{fields}")), None, "{fields}");
-        }
+    }
+
+    #[test]
+    fn a_guard_is_what_the_manual_says() {
+        // The CRC-32 of eight zero bytes is 0x6522df69.
+        assert_eq!(of_value(Zxid::ZERO).cast_unsigned(), 0xe522_df69);
     }
 }

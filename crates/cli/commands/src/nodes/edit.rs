@@ -9,7 +9,6 @@ use client::{Client, ErrorCode, Stat};
 use command_line::{Failure, Outcome, Output, TargetArgs, exit_code, read_value, znode_path};
 use ops::subtree::path::name;
 use ops::subtree::{Seen, stat_json};
-use proto::jute::Limits;
 use serde_json::json;
 
 use super::write::explain_write;
@@ -133,7 +132,7 @@ async fn write(client: &Client, path: &str, value: &[u8], read: &Stat) -> Result
         ..Failure::new(format!("nothing was changed: another client has changed {path} meanwhile"))
     };
     let seen = Seen::new(path.to_owned(), read);
-    let written = seen.set(client, Some(value), Limits::DEFAULT_MAX_BUFFER_BYTES).await;
+    let written = seen.set(client, Some(value)).await;
     written.map_err(|error| match error.code() {
         ErrorCode::BadVersion | ErrorCode::NoNode => conflict(),
         _ => explain_write(error, path, value.len(), ""),

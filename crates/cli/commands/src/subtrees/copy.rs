@@ -142,10 +142,7 @@ impl Job {
         let mut source = source.map_err(|error| explain(error, &self.path, ""))?;
         self.check(action, &source)?;
         let mut risks = self.risks(&mut source, from, to).await?;
-        let moving = match action {
-            Action::Copy => None,
-            Action::Move => Some(Checks::offered(from.client, &self.path).await?),
-        };
+        let moving = Checks::offered(from.client, action).await?;
         if moving == Some(Checks::Counters) {
             risks.push(format!(
                 "the leader of {} cannot refuse a move because an ACL has changed, so no other \

@@ -14,10 +14,14 @@ const MULTI: i32 = 14;
 
 /// Runs the command, and the script just before its first write reaches the server.
 fn run_with_last_moment(fixture: &Fixture, line: &str, script: &str) -> Output {
+    run_with_editor(fixture, line, "echo mine >", script)
+}
+
+fn run_with_editor(fixture: &Fixture, line: &str, editor: &str, script: &str) -> Output {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let mut command = fixture.command(line);
     command.env("OXKEEPER_SERVERS", listener.local_addr().unwrap().to_string());
-    command.env("VISUAL", "echo mine >").env("TMPDIR", fixture.dir.path());
+    command.env("VISUAL", editor).env("TMPDIR", fixture.dir.path());
     let server = fixture.server.connect_string();
     let (hold, held) = mpsc::channel();
     thread::spawn(move || {
@@ -46,7 +50,7 @@ fn relay(
         let mut frame = vec![0; u32::from_be_bytes(length) as usize];
         client.read_exact(&mut frame)?;
         let op = i32::from_be_bytes(frame[4..8].try_into().unwrap());
-        let is_probe = String::from_utf8_lossy(&frame).contains("oxkeeper-unchanged-0");
+        let is_probe = frame.windows(4).any(|bytes| bytes == proto::guard::PROBE.to_be_bytes());
         if matches!(op, DELETE | SET_DATA | MULTI) && !is_probe {
             let (release, released) = mpsc::channel();
             let _ = hold.send(release);
@@ -71,6 +75,20 @@ fn a_replaced_node_is_neither_deleted_nor_overwritten() {
         assert_eq!(output.status.code(), Some(exit_code), "{line}: {output:?}");
         assert_eq!(fixture.run("get /q/node"), "new", "{line}");
         fixture.run("rm /q/node");
+    }
+}
+
+#[test]
+fn the_largest_value_and_a_node_of_the_server_are_guarded_too() {
+    let fixture = Fixture::new();
+    // With the path, this is the largest request that the server takes.
+    let largest = "head -c 1048553 /dev/zero | tr '\\0' x >";
+    for (path, editor) in [("/a", largest), ("/zookeeper/a", "echo mine >")] {
+        fixture.run(&format!("create {path} old"));
+        let script = format!("$OX rm {path}; $OX create {path} new");
+        let output = run_with_editor(&fixture, &format!("edit {path}"), editor, &script);
+        assert_eq!(output.status.code(), Some(3), "{path}: {output:?}");
+        assert_eq!(fixture.run(&format!("get {path}")), "new");
     }
 }
 

@@ -7,12 +7,11 @@ use std::sync::Arc;
 
 use membership::change;
 use proto::clickhouse::Dialect;
-use proto::guard::{self, Guard};
 use proto::path::{is_special, is_valid, name, parent};
 use proto::{
     AclList, CreateKind, CreateMode, CreateRequest, CreateTxn, Data, EphemeralType, ErrorCode, Id,
-    MultiRequest, OpCode, Reconfig, Request, SessionId, StatPersisted, SubRequest, Txn, Zxid, path,
-    perms,
+    MultiRequest, OpCode, Reconfig, Request, SessionId, StatPersisted, SubRequest, Txn, Zxid,
+    guard, path, perms,
 };
 use tree::{DataTree, content_bytes};
 use zab::member::Member;
@@ -224,7 +223,7 @@ impl Prep<'_> {
         if path == rbac::NODE {
             self.check_access_delete(&node)?;
         }
-        next_version(node.stat.version, expected)?;
+        self.next_version(&node, node.stat.version, expected)?;
         if node.child_count > 0 {
             return Err(ErrorCode::NotEmpty);
         }
@@ -287,13 +286,13 @@ impl Prep<'_> {
         let mut node = self.state(path)?;
         self.rules.check(path, &node.acl, perms::WRITE, self.ids)?;
         if path == rbac::NODE {
-            next_version(node.stat.version, expected)?;
+            self.next_version(&node, node.stat.version, expected)?;
             self.check_access_update(&node, data)?;
         }
         let data = Data::from(data);
         let bytes = data.len() as i64 - node.data_len as i64;
         self.check_quota(path, Growth { bytes, count: 0 })?;
-        let version = next_version(node.stat.version, expected)?;
+        let version = self.next_version(&node, node.stat.version, expected)?;
         let name_len = name(path).map_or(0, str::len);
         let grown = content_bytes(name_len, data.len()) as i64
             - content_bytes(name_len, node.data_len) as i64;
@@ -324,7 +323,7 @@ impl Prep<'_> {
         if path == rbac::NODE {
             return Err(ErrorCode::BadArguments);
         }
-        let version = next_version(node.stat.aversion, expected)?;
+        let version = self.next_version(&node, node.stat.aversion, expected)?;
         self.growth.add_acl(self.tree.acl_bytes(&acl));
         let path: Arc<str> = path.into();
         self.outstanding.change(self.tree, self.zxid, path.clone(), node, |node| {
@@ -341,31 +340,34 @@ impl Prep<'_> {
     ) -> Result<Txn, ErrorCode> {
         self.check_session(false)?;
         let path = valid(path)?;
-        if expected == guard::VERSION
-            && let Some((path, guard)) = Guard::parse(path)
-        {
-            return self.check_guard(path, guard);
+        if expected == guard::PROBE {
+            return Ok(clickhouse::no_change());
         }
         self.check_not_virtual(path)?;
         let node = self.state(path)?;
         self.rules.check(path, &node.acl, perms::READ, self.ids)?;
-        let version = next_version(node.stat.version, expected)?;
+        let version = self.next_version(&node, node.stat.version, expected)?;
+        if expected == guard::of_whole(&self.client_stat(&node)) {
+            let parent = self.state(cut_parent(path)?)?;
+            self.rules.check_child(path, &parent.acl, perms::DELETE, self.ids)?;
+        }
         Ok(Txn::Check { path: path.into(), version })
     }
 
-    fn check_guard(&self, path: &str, guard: Guard) -> Result<Txn, ErrorCode> {
-        if let Ok(node) = self.state(path) {
-            // Either permission shows the stat, through getACL.
-            self.rules.check(path, &node.acl, perms::READ | perms::ADMIN, self.ids)?;
-            if guard.counters.is_some() {
-                let parent = self.state(cut_parent(path)?)?;
-                self.rules.check_child(path, &parent.acl, perms::DELETE, self.ids)?;
-            }
-            if !guard.admits(&self.client_stat(&node)) {
-                return Err(ErrorCode::BadVersion);
-            }
+    /// The version after a change of `node`, if `expected` is the current one, -1, or a guard that the
+    /// node passes.
+    fn next_version(
+        &self,
+        node: &NodeState,
+        current: i32,
+        expected: i32,
+    ) -> Result<i32, ErrorCode> {
+        if expected == -1 || expected == current || guard::admits(expected, &self.client_stat(node))
+        {
+            Ok(current.wrapping_add(1))
+        } else {
+            Err(ErrorCode::BadVersion)
         }
-        Ok(clickhouse::no_change())
     }
 
     /// Prepares all parts of a multi or none. Once a part has failed, the others are not looked at.
@@ -550,12 +552,4 @@ fn create_kind(create: &CreateRequest<'_>, mode: CreateMode) -> CreateKind {
         OpCode::Create2 => CreateKind::Create2 { ephemeral },
         _ => CreateKind::Create { ephemeral },
     }
-}
-
-/// The version after a change, when the expected one matches; -1 matches all.
-fn next_version(current: i32, expected: i32) -> Result<i32, ErrorCode> {
-    if expected != -1 && expected != current {
-        return Err(ErrorCode::BadVersion);
-    }
-    Ok(current.wrapping_add(1))
 }

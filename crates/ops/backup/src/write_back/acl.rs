@@ -1,14 +1,18 @@
 //! The ACL of a node while it is being restored.
 //!
 //! A node's own ACL may forbid the caller to create its children. Such a node first gets that ACL
-//! plus an entry for the caller, and a mark by which a later run knows that it is not finished.
+//! plus an entry for the caller, and a mark by which a later run knows that it is not finished. The
+//! mark names the version of the ACL, so an ACL that somebody has edited since is no longer temporary.
+
+use std::net::Ipv4Addr;
 
 use client::{Client, Error, ErrorCode};
 use ops::subtree::is_login;
-use proto::{Acl, AclList, Id, perms};
+use proto::{Acl, AclList, Id, Stat, perms};
 
-fn mark() -> Acl {
-    Acl { perms: 0, id: Id::new("ip", "0.0.0.0/32") }
+fn mark(aversion: i32) -> Acl {
+    let address = Ipv4Addr::from_bits(aversion.cast_unsigned());
+    Acl { perms: 0, id: Id::new("ip", &format!("{address}/32")) }
 }
 
 /// The identity that names this session in an ACL.
@@ -21,13 +25,14 @@ pub(super) async fn caller(client: &Client) -> Result<Id, Error> {
     Ok(address.cloned().unwrap_or_else(|| Id::new("auth", "")))
 }
 
-pub(super) fn temporary(acl: &AclList, caller: &Id) -> AclList {
-    let added = [Acl { perms: perms::ALL, id: caller.clone() }, mark()];
+/// `aversion` is the version that the ACL will have.
+pub(super) fn temporary(acl: &AclList, caller: &Id, aversion: i32) -> AclList {
+    let added = [Acl { perms: perms::ALL, id: caller.clone() }, mark(aversion)];
     [acl.entries(), &added].concat().into()
 }
 
-pub(super) fn is_temporary(acl: &AclList) -> bool {
-    acl.entries().contains(&mark())
+pub(super) fn is_temporary(acl: &AclList, stat: &Stat) -> bool {
+    acl.entries().contains(&mark(stat.aversion))
 }
 
 /// Whether anyone may read a node with this ACL, and create and delete its children.

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use client::{Client, CreateMode, Error, ErrorCode, NewNode, Op, Pending};
 use futures_util::future::join_all;
+use futures_util::{StreamExt, stream};
 use ops::escape_controls;
 use ops::subtree::{self, Pipeline};
 use proto::jute::Limits;
@@ -24,6 +25,8 @@ const REQUEST_OVERHEAD_BYTES: usize = 64;
 const IN_FLIGHT_REQUESTS: usize = 256;
 /// Fewer than other requests, because each refill may carry a large value.
 const REFILLS_IN_FLIGHT: usize = 32;
+/// More than other requests, because each ACL takes a read and a write.
+const ACLS_IN_FLIGHT: usize = 2 * IN_FLIGHT_REQUESTS;
 const IN_FLIGHT_BYTES: usize = 2 << 20;
 
 /// Returns warnings. `attempt` counts from 1.
@@ -50,6 +53,19 @@ pub(super) async fn apply(
     writer.advance_counters(batch_bytes_max).await?;
     writer.set_acls().await?;
     Ok(writer.warnings)
+}
+
+/// Whether the node has a temporary ACL at some time before the plan's last step.
+pub(super) fn needs_final_acl(plan: &Plan<'_>, index: usize) -> bool {
+    matches!(plan.actions[index], Action::Finish { .. }) || has_temporary_acl(plan, index)
+}
+
+pub(super) fn acl_left_warning(node: &Node) -> String {
+    format!(
+        "the ACL of {} was not restored, because another client has changed the node meanwhile; \
+         check that ACL",
+        escape_controls(&node.path)
+    )
 }
 
 fn has_temporary_acl(plan: &Plan<'_>, index: usize) -> bool {
@@ -133,8 +149,8 @@ impl<'a> Writer<'a> {
                 let reply = self.client.set_acl(&node.path, &self.first_acl(index), None);
                 self.pipeline.send(reply, 0, &[]).await?;
             }
-            if let Action::Overwrite { sets_data: true, .. }
-            | Action::Finish { sets_data: true, .. } = action
+            if let Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true } =
+                action
             {
                 self.pipeline.send(set(self.client, node), node.data.len(), &[]).await?;
                 progress.add(1);
@@ -213,41 +229,37 @@ impl<'a> Writer<'a> {
 
     /// Replaces the temporary ACLs, except those that another client has changed.
     async fn set_acls(&mut self) -> Result<(), Error> {
-        use ErrorCode::{BadVersion, NoNode};
+        let (client, plan) = (self.client, self.plan);
         let mut progress = self.observer.progress(Unit::AclsSet, None);
-        for (index, node, action) in self.plan.nodes().filter(|it| !self.kept.contains(&it.0)) {
-            let aversion = match action {
-                Action::Finish { aversion, .. } => Some(aversion),
-                _ if !has_temporary_acl(self.plan, index) => continue,
-                Action::Create => Some(0),
-                // A refill has set the ACL once. Any other node is overwritten on request.
-                _ => self.plan.refills.contains_key(&index).then_some(1),
-            };
-            let reply = self.client.set_acl(&node.path, &node.acl, aversion);
-            // An empty container may be gone already.
-            self.pipeline.send(reply, 0, &[NoNode, BadVersion]).await?;
-            progress.add(1);
-        }
-        self.pipeline.drain().await?;
-        let is_changed = |error: &&Error| error.code() == BadVersion;
-        let changed = self.pipeline.tolerated.iter().filter(is_changed).filter_map(Error::path);
-        let unfinished = self.plan.nodes().filter(|(index, _, action)| {
-            self.kept.contains(index) && matches!(action, Action::Finish { .. })
-        });
-        for path in changed.chain(unfinished.map(|(_, node, _)| node.path.as_str())) {
-            let path = escape_controls(path);
-            self.warnings.push(format!(
-                "the ACL of {path} was not restored, and may still be the temporary one; check it, \
-                 and undelete again to replace that"
-            ));
+        // A refill that was not made has left the node's own ACL.
+        let is_due = |(index, _, action): &(usize, &Node, Action)| {
+            matches!(action, Action::Finish { .. })
+                || (has_temporary_acl(plan, *index) && !self.kept.contains(index))
+        };
+        let finish = |(_, node, _)| async move { (node, finish_acl(client, node).await) };
+        let mut outcomes =
+            stream::iter(plan.nodes().filter(is_due)).map(finish).buffered(ACLS_IN_FLIGHT);
+        while let Some((node, outcome)) = outcomes.next().await {
+            match outcome.map_err(|error| (error.code(), error)) {
+                // An empty container may be gone already.
+                Ok(()) | Err((ErrorCode::NoNode, _)) => progress.add(1),
+                Err((ErrorCode::BadVersion, _)) => {
+                    self.warnings.push(acl_left_warning(node));
+                }
+                Err((_, error)) => return Err(error),
+            }
         }
         Ok(())
     }
 
     fn first_acl(&self, index: usize) -> AclList {
         let own = &self.plan.subtree.nodes[index].acl;
+        let aversion = match self.plan.actions[index] {
+            Action::Overwrite { aversion, .. } => aversion.wrapping_add(1),
+            _ => 0,
+        };
         if has_temporary_acl(self.plan, index) {
-            acl::temporary(own, &self.caller)
+            acl::temporary(own, &self.caller, aversion)
         } else {
             own.clone()
         }
@@ -267,6 +279,21 @@ impl<'a> Writer<'a> {
             Some(data) if !is_oversized(node) => new_node.data(data),
             _ => new_node,
         }
+    }
+}
+
+/// Fails with BADVERSION if the node has neither its old ACL nor a temporary one.
+async fn finish_acl(client: &Client, node: &Node) -> Result<(), Error> {
+    let changed = || Error::new(ErrorCode::BadVersion).at(&node.path);
+    match client.acl(&node.path).await {
+        Ok((now, _)) if subtree::is_same_acl(&now, &node.acl) => Ok(()),
+        Ok((now, stat)) if acl::is_temporary(&now, &stat) => {
+            subtree::replace_acl(client, &node.path, &stat, &node.acl).await.map(drop)
+        }
+        Ok(_) => Err(changed()),
+        // A temporary ACL admits the caller.
+        Err(error) if error.code() == ErrorCode::NoAuth => Err(changed()),
+        Err(error) => Err(error),
     }
 }
 
@@ -318,7 +345,7 @@ impl Writes {
 
 #[cfg(test)]
 mod tests {
-    use proto::{Data, Zxid};
+    use proto::Data;
     use testkit::java::{ServerKind, ServerOptions};
 
     use super::super::{Subtree, WriteOptions};
@@ -329,7 +356,7 @@ mod tests {
     async fn a_temporary_acl_that_is_changed_after_the_plan_stays_as_it_is() {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
-        let temporary = acl::temporary(&AclList::read_only(), &Id::new("ip", "127.0.0.1"));
+        let temporary = acl::temporary(&AclList::read_only(), &Id::new("ip", "127.0.0.1"), 0);
         let args = WriteOptions {
             dry_run: false,
             overwrite: false,
@@ -340,16 +367,7 @@ mod tests {
         for (path, data) in [("/written", Data::NULL), ("/unwritten", Data::new(b"old"))] {
             let left = NewNode::from(CreateMode::Persistent).acl(temporary.clone());
             client.create(path, left).await.unwrap();
-            let node = Node {
-                path: path.to_owned(),
-                data,
-                acl: AclList::read_only(),
-                kind: EphemeralType::Void,
-                czxid: Zxid(1),
-                counter: 0,
-                children: Vec::new(),
-                is_only_parent: false,
-            };
+            let node = Node::read_only(path, data);
             let (nodes, granted) = (vec![node], Vec::new());
             let subtree = Subtree { nodes, top: 0, ephemerals: 0, granted, is_own: true };
             let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
@@ -359,6 +377,19 @@ mod tests {
             let warnings = apply(&client, &plan, 1, &Silent).await.unwrap();
             assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
             assert!(warnings.last().unwrap().contains("was not restored"), "{warnings:?}");
+            let warnings = plan.resume(&client, 2, &Silent).await.unwrap();
+            assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
+            assert!(warnings.last().unwrap().contains("was not restored"), "{warnings:?}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_node_that_another_client_has_created_keeps_its_acl() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        client.create("/theirs", "").await.unwrap();
+        let refusal = finish_acl(&client, &Node::read_only("/theirs", Data::NULL)).await;
+        assert_eq!(refusal.unwrap_err().code(), ErrorCode::BadVersion);
+        assert!(client.acl("/theirs").await.unwrap().0.is_open());
     }
 }

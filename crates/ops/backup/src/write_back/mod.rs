@@ -206,6 +206,20 @@ impl Node {
         }
     }
 
+    #[cfg(test)]
+    fn read_only(path: &str, data: Data) -> Self {
+        Node {
+            path: path.to_owned(),
+            data,
+            acl: AclList::read_only(),
+            kind: EphemeralType::Void,
+            czxid: Zxid(1),
+            counter: 0,
+            children: Vec::new(),
+            is_only_parent: false,
+        }
+    }
+
     fn name(&self) -> &str {
         path::name(&self.path).unwrap_or_default()
     }

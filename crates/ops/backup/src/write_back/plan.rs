@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, HashSet};
 
 use client::{Client, Error, ErrorCode};
+use futures_util::future::join_all;
 use ops::access::coverage::{self, Coverage};
+use ops::subtree::kind::{ToldKind, read_kind};
 use ops::subtree::path::is_within;
 use ops::{Fingerprint, counted, escape_controls, subtree};
 use proto::{AclList, Data, EphemeralType, Stat, path};
@@ -22,11 +24,11 @@ pub(super) enum Action {
     /// An earlier run has left it with a temporary ACL.
     Finish {
         sets_data: bool,
-        aversion: i32,
     },
     Overwrite {
         sets_data: bool,
         sets_acl: bool,
+        aversion: i32,
     },
     Same,
     /// It differs, and is kept.
@@ -214,13 +216,13 @@ impl<'a> Plan<'a> {
                 let is_refilled = self.subtree.is_own
                     && is_mere_parent(node, &stat)
                     && (acl.is_open() || !sets_acl);
-                let action = if acl::is_temporary(&acl) && sets_acl {
+                let action = if acl::is_temporary(&acl, &stat) && sets_acl {
                     // Any other data was written by someone else.
                     let may_set = data == Data::NULL || is_unwritten(&stat) || self.args.overwrite;
                     if sets_data && may_set && !self.args.overwrite {
                         self.refills.insert(index, stat);
                     }
-                    Action::Finish { sets_data: sets_data && may_set, aversion: stat.aversion }
+                    Action::Finish { sets_data: sets_data && may_set }
                 } else if node.is_only_parent || !(sets_data || sets_acl) {
                     Action::Same
                 } else if self.args.overwrite || is_refilled {
@@ -231,7 +233,7 @@ impl<'a> Plan<'a> {
                     if subtree::gained_permissions(&acl, &node.acl) != 0 {
                         self.loosened.push(&node.path);
                     }
-                    Action::Overwrite { sets_data, sets_acl }
+                    Action::Overwrite { sets_data, sets_acl, aversion: stat.aversion }
                 } else {
                     Action::Keep
                 };
@@ -261,21 +263,10 @@ impl<'a> Plan<'a> {
         });
         let paths = Vec::from_iter(overwritten.map(|(_, node, _)| node.path.as_str()));
         for some in paths.chunks(WINDOW) {
-            let ask = |node: &&str| {
-                client.get(format!("{}{node}", path::KIND_PREFIX).trim_end_matches('/'))
-            };
-            for (node, kind) in some.iter().zip(Vec::from_iter(some.iter().map(ask))) {
-                match kind.await {
-                    Ok((kind, _)) if kind.bytes() == Some(b"container") => {
-                        self.containers.push(node)
-                    }
-                    // Apache ZooKeeper does not tell.
-                    Err(error)
-                        if !matches!(error.code(), ErrorCode::NoNode | ErrorCode::NoAuth) =>
-                    {
-                        return Err(error);
-                    }
-                    _ => {}
+            let kinds = join_all(some.iter().map(|path| read_kind(client, path))).await;
+            for (path, kind) in some.iter().zip(kinds) {
+                if kind? == ToldKind::Known(EphemeralType::Container) {
+                    self.containers.push(path);
                 }
             }
         }

@@ -1,8 +1,7 @@
 //! Gives a parent that a client has created again its old value and ACL, and loses no write of others.
 
 use client::{Client, Error, ErrorCode};
-use ops::subtree::Seen;
-use proto::jute::Limits;
+use ops::subtree::{Seen, replace_acl};
 use proto::{AclList, Stat};
 
 use super::Node;
@@ -27,29 +26,24 @@ pub(super) async fn refill(
     sets_data: bool,
 ) -> Result<Option<&'static str>, Error> {
     let path = node.path.as_str();
-    let changed = || Error::new(ErrorCode::BadVersion).at(path);
-    // `Some` once an ACL is replaced, with that ACL if it is known.
-    let mut replaced: Option<Option<AclList>> = None;
+    // The ACL that was replaced, and the stat after that.
+    let mut replaced: Option<(AclList, Stat)> = None;
     let written = async {
         let (synced, read) = (client.sync(path), client.acl(path));
         synced.await?;
-        let (_, now) = read.await?;
+        let (before, now) = read.await?;
         if (now.mzxid, now.aversion) != (planned.mzxid, planned.aversion) {
-            return Err(changed());
+            return Err(Error::new(ErrorCode::BadVersion).at(path));
         }
         if let Some(acl) = acl {
-            // No guard can protect a change of the ACL, so the one that it replaces is read along.
-            let (before, after) = (client.acl(path), client.set_acl(path, &acl, Some(0)));
-            let (before, after) = (before.await.ok(), after.await?);
-            let before = before.filter(|(_, stat)| stat.czxid == after.czxid);
-            replaced = Some(before.map(|(acl, _)| acl));
+            let after = replace_acl(client, path, planned, &acl).await?;
+            replaced = Some((before, after));
             if after.mzxid != planned.mzxid {
-                return Err(changed());
+                return Err(Error::new(ErrorCode::BadVersion).at(path));
             }
         }
         if sets_data {
-            let seen = Seen::new(path.to_owned(), planned);
-            seen.set(client, node.data.bytes(), Limits::DEFAULT_MAX_BUFFER_BYTES).await?;
+            Seen::new(path.to_owned(), planned).set(client, node.data.bytes()).await?;
         }
         Ok(())
     };
@@ -61,21 +55,16 @@ pub(super) async fn refill(
             _ => return Err(error),
         },
     };
-    let is_as_before = match replaced {
-        None => true,
-        Some(None) => false,
-        Some(Some(before)) => client.set_acl(path, &before, Some(1)).await.is_ok(),
-    };
-    Ok(Some(if is_as_before {
-        why
-    } else {
-        "was not reset, but its ACL may have changed; check that"
+    let Some((before, after)) = replaced else { return Ok(Some(why)) };
+    Ok(Some(match replace_acl(client, path, &after, &before).await {
+        Ok(_) => why,
+        Err(_) => "was not reset, but its ACL may have changed; check that",
     }))
 }
 
 #[cfg(test)]
 mod tests {
-    use proto::{Data, EphemeralType, Zxid};
+    use proto::Data;
     use testkit::java::{ServerKind, ServerOptions};
 
     use super::*;
@@ -96,16 +85,7 @@ mod tests {
                 }
             }
             let theirs = client.exists(path).await.unwrap();
-            let node = Node {
-                path: path.to_owned(),
-                data: Data::new(b"old"),
-                acl: AclList::read_only(),
-                kind: EphemeralType::Void,
-                czxid: Zxid(1),
-                counter: 1,
-                children: Vec::new(),
-                is_only_parent: false,
-            };
+            let node = Node::read_only(path, Data::new(b"old"));
             let refusal = refill(&client, &node, &planned, Some(node.acl.clone()), true).await;
             assert!(refusal.unwrap().unwrap().starts_with("was kept"), "{path}");
             assert_eq!(client.exists(path).await.unwrap(), theirs, "{path}");

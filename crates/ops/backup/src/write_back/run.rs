@@ -55,7 +55,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Compares again after an interruption, and writes what is left.
-    async fn resume(
+    pub(super) async fn resume(
         &self,
         client: &Client,
         attempt: u32,
@@ -72,6 +72,12 @@ impl<'a> Plan<'a> {
             return Err(client::Error::new(ErrorCode::BadVersion).at(path));
         }
         let mut warnings = apply::apply(client, &rest, attempt, observer).await?;
+        let is_left = |(index, _, action): &(usize, _, Action)| {
+            matches!(action, Action::Keep | Action::Unreadable)
+                && apply::needs_final_acl(self, *index)
+        };
+        warnings
+            .extend(rest.nodes().filter(is_left).map(|(_, node, _)| apply::acl_left_warning(node)));
         let known = self.shortfalls();
         warnings
             .extend(rest.shortfalls().into_iter().filter(|shortfall| !known.contains(shortfall)));

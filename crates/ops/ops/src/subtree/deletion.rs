@@ -1,14 +1,15 @@
 //! Deletes many nodes, in transactions that a server accepts.
 
 use client::{Client, Error, ErrorCode, Op};
+use proto::guard;
 
-use super::guards::{self, GUARD_BYTES, Seen, are_guards_known, at_guarded_node};
+use super::guards::{Seen, are_guards_known};
 use super::pipeline::Pipeline;
 
 /// Well below the default of `jute.maxbuffer`.
 const TRANSACTION_BYTES: usize = 128 << 10;
 /// What a part of a multi has besides its path.
-const PART_BYTES: usize = 20;
+pub const PART_BYTES: usize = 20;
 const TRANSACTIONS_IN_FLIGHT: usize = 10;
 /// How many nodes are compared with the plan at once, just before they are deleted.
 const COMPARED_MAX: usize = 2048;
@@ -17,19 +18,15 @@ const COMPARED_MAX: usize = 2048;
 struct Target<'a> {
     path: &'a str,
     version: Option<i32>,
-    guard_path: Option<String>,
 }
 
 impl Target<'_> {
-    fn operations(&self) -> impl Iterator<Item = Op<'_>> {
-        let delete = Op::Delete { path: self.path, version: self.version };
-        self.guard_path.as_deref().map(guards::check).into_iter().chain([delete])
+    fn operation(&self) -> Op<'_> {
+        Op::Delete { path: self.path, version: self.version }
     }
 
     fn bytes(&self, chroot_len: usize) -> usize {
-        let path_bytes = chroot_len + self.path.len();
-        let guard_bytes = if self.guard_path.is_some() { GUARD_BYTES + path_bytes } else { 0 };
-        PART_BYTES + path_bytes + guard_bytes
+        PART_BYTES + chroot_len + self.path.len()
     }
 }
 
@@ -69,8 +66,7 @@ impl Deletion {
     /// Deletes the nodes in this order. It accepts that others delete some of them meanwhile. If one
     /// has got a child, the others are still deleted, and the result is NOTEMPTY.
     pub async fn delete(&mut self, paths: &[String]) -> Result<(), Error> {
-        let targets = paths.iter().map(|path| Target { path, version: None, guard_path: None });
-        let targets = Vec::from_iter(targets);
+        let targets = Vec::from_iter(paths.iter().map(|path| Target { path, version: None }));
         self.run(&targets).await?.map_or(Ok(()), Err)
     }
 
@@ -80,7 +76,7 @@ impl Deletion {
         for some in nodes.chunks(COMPARED_MAX) {
             let stats = Vec::from_iter(some.iter().map(|node| self.client.exists(&node.path)));
             if self.are_guards_known.is_none() {
-                self.are_guards_known = Some(are_guards_known(&self.client, &some[0].path).await?);
+                self.are_guards_known = Some(are_guards_known(&self.client).await?);
             }
             let is_guarded = self.are_guards_known == Some(true);
             let mut targets = Vec::new();
@@ -88,11 +84,11 @@ impl Deletion {
                 match stat.await? {
                     None => self.count(1),
                     Some(stat) if stat.mzxid != node.mzxid => self.spared += 1,
-                    Some(_) => targets.push(Target {
-                        path: &node.path,
-                        version: Some(node.version),
-                        guard_path: is_guarded.then(|| node.guard_path()),
-                    }),
+                    Some(_) => {
+                        let version =
+                            if is_guarded { guard::of_value(node.mzxid) } else { node.version };
+                        targets.push(Target { path: &node.path, version: Some(version) });
+                    }
                 }
             }
             self.run(&targets).await?;
@@ -118,7 +114,7 @@ impl Deletion {
                 && !pipeline.is_full()
                 && let Some(batch) = batches.next()
             {
-                let operations = Vec::from_iter(batch.iter().flat_map(Target::operations));
+                let operations = Vec::from_iter(batch.iter().map(Target::operation));
                 pipeline.push(batch, 0, self.client.multi(&operations));
             }
             match pipeline.next().await {
@@ -126,7 +122,7 @@ impl Deletion {
                 // The later ones may fail only because they hold the parents of the first.
                 Some((batch, Err(error))) => {
                     failed.extend(batch);
-                    first_error.get_or_insert(at_guarded_node(error));
+                    first_error.get_or_insert(error);
                 }
                 None => match first_error.take() {
                     None => return Ok(conflict),
@@ -155,16 +151,15 @@ impl Deletion {
                 && let Some(target) = targets.next()
             {
                 let bytes = target.bytes(self.chroot_len);
-                if self.batch_nodes == 0 && target.guard_path.is_none() {
+                if self.batch_nodes == 0 {
                     pipeline.push((), bytes, self.client.delete(target.path, target.version));
                 } else {
                     // `undelete` would take a batch after plain deletes for another deletion.
-                    let reply = self.client.multi(&Vec::from_iter(target.operations()));
-                    pipeline.push((), bytes, reply);
+                    pipeline.push((), bytes, self.client.multi(&[target.operation()]));
                 }
             }
             let Some(((), result)) = pipeline.next().await else { return outcome };
-            match result.map_err(at_guarded_node) {
+            match result {
                 Err(error) if !is_race(&error) => outcome = outcome.and(Err(error)),
                 Err(error) if error.code() != ErrorCode::NoNode => {
                     self.spared += 1;

@@ -1,45 +1,19 @@
-//! Makes a transaction depend on nodes being as they were read; see [`proto::guard`].
+//! Makes a write depend on a node being as it was read; see [`proto::guard`].
 
-use client::{Client, Error, ErrorCode, Op, OpResult, Stat, Zxid};
-use proto::guard::{self, Guard};
+use client::{AclList, Client, Error, ErrorCode, Op, Stat, Zxid};
+use proto::guard;
 
-use super::path::{OWN_NODES, is_within, join};
-
-/// What a guard adds to a transaction, besides the path of its node.
-pub(super) const GUARD_BYTES: usize = 20 + guard::NAME_BYTES_MAX;
-
-/// What a request for a write has besides its path and data, and what a multi adds to that.
-const WRITE_BYTES: usize = 20;
-const MULTI_BYTES: usize = 20;
-
-/// The operation for the result of [`Guard::path`].
-pub(super) fn check(guard_path: &str) -> Op<'_> {
-    Op::Check { path: guard_path, version: Some(guard::VERSION) }
-}
-
-/// Whether the leader knows guards, which Apache ZooKeeper's does not. `path` is any node.
-pub async fn are_guards_known(client: &Client, path: &str) -> Result<bool, Error> {
-    // The guard of a missing node passes, and so leaves no failure in the audit log.
-    let guard = Guard::of_value(Zxid::ZERO).path(&join(path, "oxkeeper-missing"));
-    match client.multi(&[check(&guard)]).await.map_err(|error| (error.code(), error)) {
-        Ok(_) | Err((ErrorCode::BadVersion | ErrorCode::NoAuth, _)) => Ok(true),
-        Err((ErrorCode::NoNode, _)) => Ok(false),
-        Err((_, error)) => Err(error),
+/// Whether the leader knows guards, which Apache ZooKeeper's does not.
+pub async fn are_guards_known(client: &Client) -> Result<bool, Error> {
+    use ErrorCode::{BadVersion, NoAuth, NoNode};
+    match client.multi(&[Op::Check { path: "/", version: Some(guard::PROBE) }]).await {
+        Ok(_) => Ok(true),
+        Err(error) if matches!(error.code(), BadVersion | NoAuth | NoNode) => Ok(false),
+        Err(error) => Err(error),
     }
 }
 
-/// Puts the guarded node in place of a guard's path.
-pub(super) fn at_guarded_node(error: Error) -> Error {
-    let Some((node, _)) = error.path().and_then(Guard::parse) else { return error };
-    match error.code() {
-        ErrorCode::NoNode => Error::new(ErrorCode::Unimplemented)
-            .at(node)
-            .because("another server has become the leader; try again"),
-        code => Error::new(code).at(node),
-    }
-}
-
-/// A node as a user has seen it.
+/// A node's value as a user has seen it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Seen {
     pub path: String,
@@ -53,79 +27,90 @@ impl Seen {
         Seen { path, version: stat.version, mzxid: stat.mzxid }
     }
 
-    pub(super) fn guard_path(&self) -> String {
-        Guard::of_value(self.mzxid).path(&self.path)
-    }
-
-    /// Fails with BADVERSION if the node was written or replaced.
-    pub async fn compare(&self, client: &Client) -> Result<(), Error> {
-        client.sync(&self.path).await?;
-        // Unlike `exists`, this needs only one of READ and ADMIN, as a guard does.
-        let (_, stat) = client.acl(&self.path).await?;
-        let changed = || Error::new(ErrorCode::BadVersion).at(&self.path);
-        (stat.mzxid == self.mzxid).then_some(()).ok_or_else(changed)
-    }
-
     /// Sets the value, or fails with BADVERSION if the node was written or replaced.
-    /// `request_max_bytes` is the server's `jute.maxbuffer`.
-    pub async fn set(
-        &self,
-        client: &Client,
-        data: Option<&[u8]>,
-        request_max_bytes: usize,
-    ) -> Result<Stat, Error> {
-        let (path, version) = (self.path.as_str(), Some(self.version));
-        let set = Op::Set { path, data: data.unwrap_or_default(), version };
-        let plain_bytes = WRITE_BYTES + path.len() + data.map_or(0, <[u8]>::len);
-        let guarded_bytes = plain_bytes + MULTI_BYTES + GUARD_BYTES + path.len();
-        let fits_only_alone = (plain_bytes..guarded_bytes).contains(&request_max_bytes);
-        if !fits_only_alone
-            && let Some(OpResult::Set(stat)) = self.guarded(client, &[set], data.is_none()).await?
-        {
-            return Ok(stat);
-        }
-        self.compare(client).await?;
-        match data {
-            Some(data) => client.set(path, data, version).await,
-            None => client.set_null(path, version).await,
+    pub async fn set(&self, client: &Client, data: Option<&[u8]>) -> Result<Stat, Error> {
+        let set = |version| match data {
+            Some(data) => client.set(&self.path, data, Some(version)),
+            None => client.set_null(&self.path, Some(version)),
+        };
+        match set(guard::of_value(self.mzxid)).await {
+            Err(error) if error.code() == ErrorCode::BadVersion => {
+                let compared = self.compare(client).await?;
+                require_same_node(&self.path, compared.czxid, set(compared.version).await?)
+            }
+            result => result,
         }
     }
 
     /// Deletes the nodes `below` and then this one, in one transaction. It fails with BADVERSION if
     /// this one was written or replaced.
     pub async fn delete(&self, client: &Client, below: &[String]) -> Result<(), Error> {
-        let deletes = deletes_of(&self.path, self.version, below);
-        if self.guarded(client, &deletes, false).await?.is_some() {
-            return Ok(());
+        match delete_together(client, &self.path, guard::of_value(self.mzxid), below).await {
+            Err(error) if error.code() == ErrorCode::BadVersion => {
+                let compared = self.compare(client).await?;
+                delete_together(client, &self.path, compared.version, below).await
+            }
+            result => result,
         }
-        self.compare(client).await?;
-        client.multi(&deletes).await.map(drop)
     }
 
-    /// The result of the last write; `None` if no guard can be used, and nothing was written.
-    async fn guarded(
-        &self,
-        client: &Client,
-        writes: &[Op<'_>],
-        sets_null: bool,
-    ) -> Result<Option<OpResult>, Error> {
-        // The limits and the users are changed only by requests that name nothing else.
-        if is_within(&self.path, OWN_NODES) {
-            return Ok(None);
-        }
-        let guard = self.guard_path();
-        let reply = client.multi_with_nulls(&[&[check(&guard)], writes].concat(), |_| sets_null);
-        match reply.await {
-            Ok(mut results) => Ok(results.pop()),
-            Err(error) if error.path() != Some(&guard) => Err(error),
-            Err(error) if error.code() == ErrorCode::NoNode => Ok(None),
-            Err(error) => Err(at_guarded_node(error)),
-        }
+    async fn compare(&self, client: &Client) -> Result<Stat, Error> {
+        compare(client, &self.path, guard::of_value(self.mzxid)).await
     }
 }
 
-/// The deletes of the nodes `below`, and then of `top` if it has this version.
-pub fn deletes_of<'a>(top: &'a str, version: i32, below: &'a [String]) -> Vec<Op<'a>> {
+/// Sets the ACL of the node whose stat was `seen`, or fails with BADVERSION if that node has got
+/// another ACL or was replaced.
+pub async fn replace_acl(
+    client: &Client,
+    path: &str,
+    seen: &Stat,
+    acl: &AclList,
+) -> Result<Stat, Error> {
+    let guard = guard::of_acl(seen.czxid, seen.aversion);
+    match client.set_acl(path, acl, Some(guard)).await {
+        Err(error) if error.code() == ErrorCode::BadVersion => {
+            compare(client, path, guard).await?;
+            let written = client.set_acl(path, acl, Some(seen.aversion)).await?;
+            require_same_node(path, seen.czxid, written)
+        }
+        result => result,
+    }
+}
+
+/// Deletes the nodes `below`, and then `top` if it has this version, in one transaction.
+pub async fn delete_together(
+    client: &Client,
+    top: &str,
+    version: i32,
+    below: &[String],
+) -> Result<(), Error> {
+    if below.is_empty() {
+        return client.delete(top, Some(version)).await;
+    }
     let below = below.iter().map(|path| Op::Delete { path, version: None });
-    below.chain([Op::Delete { path: top, version: Some(version) }]).collect()
+    let top = Op::Delete { path: top, version: Some(version) };
+    client.multi(&Vec::from_iter(below.chain([top]))).await.map(drop)
+}
+
+/// Judges a guard that the leader has refused. A change is never undone, so a node that passes here
+/// shows that the leader knows no guards.
+async fn compare(client: &Client, path: &str, guard: i32) -> Result<Stat, Error> {
+    // Unlike `exists`, this needs only one of READ and ADMIN.
+    let (synced, read) = (client.sync(path), client.acl(path));
+    synced.await?;
+    let (_, stat) = read.await?;
+    let changed = || Error::new(ErrorCode::BadVersion).at(path);
+    guard::admits(guard, &stat).then_some(stat).ok_or_else(changed)
+}
+
+/// Reports a write without a guard that has hit a later node of the same name.
+fn require_same_node(path: &str, czxid: Zxid, written: Stat) -> Result<Stat, Error> {
+    if written.czxid == czxid {
+        return Ok(written);
+    }
+    Err(Error::new(ErrorCode::DataInconsistency).at(path).because(
+        "another client has replaced the node at the last moment, which this leader cannot notice, \
+         so the write has changed the new node; check it",
+    ))
 }

@@ -14,6 +14,7 @@ mod glob;
 mod guards;
 mod import;
 mod json;
+pub mod kind;
 mod listing;
 mod overwrite;
 pub mod path;
@@ -29,12 +30,12 @@ pub use acl::{
     parse_acl, parse_typed_acl, permission, permissions,
 };
 pub use acl_change::AclChange;
-pub use deletion::Deletion;
+pub use deletion::{Deletion, PART_BYTES};
 pub use drawing::Drawing;
 pub use export::Export;
 pub use filter::Filter;
 pub use glob::matches_glob;
-pub use guards::{Seen, are_guards_known, deletes_of};
+pub use guards::{Seen, are_guards_known, delete_together, replace_acl};
 pub use import::{Import, Imported};
 pub use json::{data_json, parse_data, stat_json};
 pub use overwrite::Difference;

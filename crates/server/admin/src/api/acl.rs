@@ -81,7 +81,11 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
         let bytes = request_bytes(longest.len() + acl_bytes(&acl));
         let (ahead, _requests) = caller.memory.reserve_up_to(WINDOW as usize, bytes);
         // The top comes first, so that a wrong version or an invalid ACL changes nothing.
-        stat = caller.client.set_acl(top, &acl, Some(version)).await?;
+        stat = if request.czxid.is_some() || version != -1 {
+            subtree::replace_acl(&caller.client, top, &stat, &acl).await?
+        } else {
+            caller.client.set_acl(top, &acl, None).await?
+        };
         nodes = set_below(&caller, &below, &acl, 1 + ahead).await?;
     }
     let mut answer = json!({ "nodes": nodes, "stat": stat_json(&stat) });

@@ -3,7 +3,7 @@
 use axum::extract::Query;
 use client::{Client, ErrorCode, Stat};
 use history::Reservation;
-use ops::subtree::{Deletion, Removable, Seen, deletes_of};
+use ops::subtree::{Deletion, PART_BYTES, Removable, Seen, delete_together};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -21,8 +21,6 @@ const ROUND_BYTES: usize = 512 << 10;
 const SURPRISES_MAX: usize = 1000;
 /// How often the rest of a subtree is tried as one transaction, while others change it.
 const ATOMIC_ATTEMPTS: usize = 5;
-/// What a part of a multi has besides its path.
-const PART_BYTES: usize = 20;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -65,8 +63,7 @@ impl Parameters {
             Some(ShownZxid(mzxid)) => {
                 Seen { path: path.to_owned(), version, mzxid }.delete(client, below).await
             }
-            None if below.is_empty() => client.delete(path, Some(version)).await,
-            None => client.multi(&deletes_of(path, version, below)).await.map(drop),
+            None => delete_together(client, path, version, below).await,
         }
     }
 }

@@ -163,7 +163,7 @@ pub(crate) async fn set(
     let stat = match (mzxid, data.as_deref()) {
         (Some(ShownZxid(mzxid)), data) => {
             let seen = Seen { path: path.to_string(), version, mzxid };
-            seen.set(&caller.client, data, caller.access.request_max_bytes()).await?
+            seen.set(&caller.client, data).await?
         }
         (None, Some(data)) => caller.client.set(&path, data, Some(version)).await?,
         (None, None) => caller.client.set_null(&path, Some(version)).await?,

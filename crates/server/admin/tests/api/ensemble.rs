@@ -1,7 +1,7 @@
 //! The whole ensemble from the admin port of one member.
 
 use client::{Client, ErrorCode, Reconfig};
-use ops::subtree::{Seen, are_guards_known};
+use ops::subtree::{Seen, are_guards_known, replace_acl};
 use serde_json::{Value, json};
 use testkit::ensemble::{Ensemble, EnsembleOptions};
 use testkit::java::{ServerKind, java_class_path, skip};
@@ -123,7 +123,7 @@ async fn a_leader_without_guards_loses_no_acl_of_a_move_and_no_replaced_node() {
     ensemble.start(2).unwrap();
     ensemble.wait_until_all_serve().unwrap();
     let client = connect(&ensemble.addr(1).to_string()).await;
-    assert!(!are_guards_known(&client, "/").await.unwrap());
+    assert!(!are_guards_known(&client).await.unwrap());
     move_beside_acl_changes(&http, &client).await;
     write_only_what_was_seen(&client, "/under-java").await;
 
@@ -133,20 +133,24 @@ async fn a_leader_without_guards_loses_no_acl_of_a_move_and_no_replaced_node() {
     ensemble.start(3).unwrap();
     ensemble.wait_until_all_serve().unwrap();
     let client = connect(&ensemble.addr(3).to_string()).await;
-    assert!(are_guards_known(&client, "/").await.unwrap());
+    assert!(are_guards_known(&client).await.unwrap());
     write_only_what_was_seen(&client, "/through-java").await;
 }
 
 async fn write_only_what_was_seen(client: &Client, path: &str) {
     let create = async || {
         client.create(path, "").await.unwrap();
-        Seen::new(path.to_owned(), &client.get(path).await.unwrap().1)
+        let stat = client.get(path).await.unwrap().1;
+        (Seen::new(path.to_owned(), &stat), stat)
     };
-    let earlier = create().await;
+    let (earlier, earlier_stat) = create().await;
     earlier.delete(client, &[]).await.unwrap();
-    let later = create().await;
+    let (later, later_stat) = create().await;
     let conflict = client::Error::new(ErrorCode::BadVersion).at(path);
-    assert_eq!(earlier.set(client, Some(b"x"), usize::MAX).await.unwrap_err(), conflict);
+    assert_eq!(earlier.set(client, Some(b"x")).await.unwrap_err(), conflict);
     assert_eq!(earlier.delete(client, &[]).await.unwrap_err(), conflict);
-    assert_eq!(later.set(client, Some(b"x"), usize::MAX).await.unwrap().version, 1);
+    assert_eq!(later.set(client, Some(b"x")).await.unwrap().version, 1);
+    let acl = client::AclList::read_only();
+    assert_eq!(replace_acl(client, path, &earlier_stat, &acl).await.unwrap_err(), conflict);
+    assert_eq!(replace_acl(client, path, &later_stat, &acl).await.unwrap().aversion, 1);
 }

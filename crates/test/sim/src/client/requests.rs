@@ -1,8 +1,7 @@
 //! Random client requests on a few contended nodes.
 
-use proto::guard::{self, Counters, Guard};
 use proto::jute::Put;
-use proto::{AclList, CreateMode, MultiHeader, OpCode, Zxid};
+use proto::{AclList, CreateMode, MultiHeader, OpCode, Stat, guard};
 
 use super::WatchKind;
 use crate::rng::Rng;
@@ -80,14 +79,14 @@ fn delete(rng: &mut Rng) -> Vec<u8> {
     out
 }
 
-/// A check of a version, or a guard. Only the root keeps an mzxid that these clients know.
+/// A check of a version, or of a guard. Only the root keeps an mzxid that these clients know.
 fn check(rng: &mut Rng) -> Vec<u8> {
     let path = any(rng);
     let (path, version) = match version(rng) {
-        2 => (Guard::of_value(Zxid::ZERO).path(&path), guard::VERSION),
+        2 => (path, guard::PROBE),
         3 => {
-            let counters = Some(Counters { aversion: 0, sequence: rng.between(0, 6) as i32 });
-            (Guard { mzxid: Zxid::ZERO, counters }.path("/"), guard::VERSION)
+            let stat = Stat { cversion: 2 * rng.between(0, 6) as i32, ..Stat::default() };
+            ("/".to_owned(), guard::of_whole(&stat))
         }
         version => (path, version),
     };

@@ -7,11 +7,10 @@ mod clickhouse;
 
 use std::collections::BTreeMap;
 
-use proto::guard::{self, Guard};
 use proto::path::parent;
 use proto::{
     Acl, AclList, CreateKind, CreateMode, CreateRequest, CreateTxn, Data, EphemeralType, ErrorCode,
-    Id, MultiRequest, Request, SessionId, SubRequest, Txn, Zxid, perms,
+    Id, MultiRequest, Request, SessionId, Stat, SubRequest, Txn, Zxid, guard, perms,
 };
 use tree::DataTree;
 
@@ -185,24 +184,16 @@ impl Draft<'_> {
     fn check(&self, path: &str, version: i32) -> Result<Txn, ErrorCode> {
         let node = self.find(path)?;
         self.may(&node, perms::READ)?;
-        Ok(Txn::Check { path: path.into(), version: next(node.version, version)? })
-    }
-
-    fn guard(&self, guard_path: &str) -> Result<Txn, ErrorCode> {
-        let (path, guard) = Guard::parse(guard_path).expect("clients here write sound guards");
-        if let Ok(node) = self.find(path) {
-            self.may(&node, perms::READ | perms::ADMIN)?;
-            if guard.counters.is_some() {
-                self.may(&self.find(above(path))?, perms::DELETE)?;
-            }
-            let has_counters = guard
-                .counters
-                .is_none_or(|it| it.aversion == node.aversion && it.sequence == node.cversion);
-            if node.mzxid != Some(guard.mzxid) || !has_counters {
-                return Err(ErrorCode::BadVersion);
-            }
+        let guard = node.mzxid.map(|mzxid| {
+            let (aversion, cversion) = (node.aversion, 2 * node.cversion);
+            guard::of_whole(&Stat { mzxid, aversion, cversion, ..Stat::default() })
+        });
+        if guard == Some(version) {
+            self.may(&self.find(above(path))?, perms::DELETE)?;
+        } else {
+            next(node.version, version)?;
         }
-        Ok(clickhouse::no_change())
+        Ok(Txn::Check { path: path.into(), version: node.version + 1 })
     }
 
     /// The parts up to the first that fails, and an error for each one after it.
@@ -232,7 +223,7 @@ impl Draft<'_> {
             SubRequest::SetData { path, data, version } => {
                 self.set_data(text(path), Data::from(*data), *version)?
             }
-            SubRequest::Check { path, version: guard::VERSION } => self.guard(text(path))?,
+            SubRequest::Check { version: guard::PROBE, .. } => clickhouse::no_change(),
             SubRequest::Check { path, version } => self.check(text(path), *version)?,
             SubRequest::ClickHouse(operation) => return self.clickhouse(operation),
             other => unreachable!("no client here asks for {other:?}"),

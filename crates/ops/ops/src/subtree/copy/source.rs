@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use client::{Client, Error, ErrorCode};
+use futures_util::future::join_all;
 use proto::EphemeralType;
 
 use super::node::{Node, Nodes};
+use crate::subtree::kind::{ToldKind, read_kind};
 use crate::subtree::path::{is_within, relative};
 use crate::subtree::walk::{Content, Walk};
 
@@ -60,27 +62,16 @@ impl Source {
         client.sync("/").await?;
         let mut gone = BTreeSet::new();
         for some in self.nodes.chunks_mut(KINDS_IN_FLIGHT) {
-            let ask = |node: &Node| {
-                let path = format!("{}{chroot}{}", proto::path::KIND_PREFIX, node.source);
-                client.get(path.trim_end_matches('/'))
-            };
-            let replies = Vec::from_iter(some.iter().map(ask));
-            for (node, reply) in some.iter_mut().zip(replies) {
-                let kind = match reply.await {
-                    // Anybody may have created a real node of this name.
-                    Ok((_, stat)) if stat.czxid.0 != 0 => None,
-                    Ok((data, _)) if data.bytes() == Some(b"missing") => {
-                        gone.insert(node.source.clone());
-                        continue;
-                    }
-                    Ok((data, _)) => parse_kind(data.bytes().unwrap_or_default()),
-                    Err(error) if matches!(error.code(), ErrorCode::NoNode | ErrorCode::NoAuth) => {
-                        None
-                    }
-                    Err(error) => return Err(error),
-                };
-                let Some(kind) = kind else { return Ok(false) };
-                node.kind = kind;
+            let paths = Vec::from_iter(some.iter().map(|node| format!("{chroot}{}", node.source)));
+            let kinds = join_all(paths.iter().map(|path| read_kind(client, path))).await;
+            for (node, kind) in some.iter_mut().zip(kinds) {
+                match kind? {
+                    // A move notices by itself that a node was replaced.
+                    ToldKind::Known(EphemeralType::Session) => {}
+                    ToldKind::Known(kind) => node.kind = kind,
+                    ToldKind::Missing => drop(gone.insert(node.source.clone())),
+                    ToldKind::Unknown => return Ok(false),
+                }
             }
         }
         self.leave_out(&gone)?;
@@ -102,14 +93,5 @@ impl Source {
         }
         self.nodes = nodes.list;
         Ok(())
-    }
-}
-
-fn parse_kind(text: &[u8]) -> Option<EphemeralType> {
-    match str::from_utf8(text).ok()? {
-        // A move notices by itself that a node was replaced.
-        "persistent" | "ephemeral" => Some(EphemeralType::Void),
-        "container" => Some(EphemeralType::Container),
-        other => Some(EphemeralType::Ttl(other.strip_prefix("ttl ")?.parse().ok()?)),
     }
 }

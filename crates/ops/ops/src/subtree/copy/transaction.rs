@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use client::{Acl, Client, CreateMode, Error, NewNode, Op};
-use proto::EphemeralType;
-use proto::guard::Guard;
+use proto::{EphemeralType, guard};
 
+use super::Action;
 use super::node::Node;
 use crate::subtree::path::join;
 use crate::subtree::{guards, sequence};
@@ -25,9 +25,9 @@ pub(super) enum Part<'a> {
         prefix: String,
         expected: String,
     },
-    /// Fails with BADVERSION if the node that this path guards has changed.
-    Guard(String),
-    Delete(&'a Node),
+    /// Fails with BADVERSION if the node has changed, and with NOAUTH if it may not be deleted.
+    CheckPermission(&'a Node),
+    Delete(&'a Node, Checks),
 }
 
 /// How the transactions of a move notice that a node has changed since it was read.
@@ -40,10 +40,13 @@ pub enum Checks {
 }
 
 impl Checks {
-    /// The best that the leader knows. `path` is any node.
-    pub async fn offered(client: &Client, path: &str) -> Result<Self, Error> {
-        let are_known = guards::are_guards_known(client, path).await?;
-        Ok(if are_known { Checks::Guards } else { Checks::Counters })
+    /// The best that the leader knows; `None` for a copy, which needs none.
+    pub async fn offered(client: &Client, action: Action) -> Result<Option<Self>, Error> {
+        Ok(match action {
+            Action::Copy => None,
+            Action::Move if guards::are_guards_known(client).await? => Some(Checks::Guards),
+            Action::Move => Some(Checks::Counters),
+        })
     }
 }
 
@@ -78,10 +81,6 @@ impl<'a> Part<'a> {
         Part::CheckCounter { expected: format!("{prefix}{counter:010}"), prefix }
     }
 
-    pub fn guard(node: &Node) -> Self {
-        Part::Guard(Guard::of_whole(&node.stat).path(&node.source))
-    }
-
     pub fn bytes(&self) -> usize {
         match self {
             Part::Create(node) => {
@@ -93,8 +92,7 @@ impl<'a> Part<'a> {
             Part::Advance(path) | Part::CheckCounter { expected: path, .. } => {
                 2 * (OP_BYTES + path.len())
             }
-            Part::Guard(path) => OP_BYTES + path.len(),
-            Part::Delete(node) => OP_BYTES + node.source.len(),
+            Part::CheckPermission(node) | Part::Delete(node, _) => OP_BYTES + node.source.len(),
         }
     }
 
@@ -118,9 +116,15 @@ impl<'a> Part<'a> {
                 Op::Create { path: prefix, node: CreateMode::PersistentSequential.into() },
                 Op::Delete { path: expected, version: None },
             ],
-            Part::Guard(path) => vec![guards::check(path)],
-            Part::Delete(node) => {
-                vec![Op::Delete { path: &node.source, version: Some(node.stat.version) }]
+            Part::CheckPermission(node) => {
+                vec![Op::Check { path: &node.source, version: Some(guard::of_whole(&node.stat)) }]
+            }
+            Part::Delete(node, checks) => {
+                let version = match checks {
+                    Checks::Guards => guard::of_whole(&node.stat),
+                    Checks::Counters => node.stat.version,
+                };
+                vec![Op::Delete { path: &node.source, version: Some(version) }]
             }
         }
     }
@@ -130,7 +134,7 @@ impl<'a> Part<'a> {
 pub(super) fn move_bytes(nodes: &[Node], checks: Checks, max: usize) -> Option<usize> {
     let add = |sum, part: Part<'_>| Some(sum + part.bytes()).filter(|sum| *sum <= max);
     let with_checks = match checks {
-        Checks::Guards => nodes.iter().map(Part::guard).try_fold(OP_BYTES, add),
+        Checks::Guards => Some(OP_BYTES),
         Checks::Counters => {
             let inner = nodes.iter().filter(|node| node.stat.num_children > 0);
             let inner = inner.map(|node| node.source.as_str());
@@ -138,14 +142,15 @@ pub(super) fn move_bytes(nodes: &[Node], checks: Checks, max: usize) -> Option<u
             parents.map(|parent| Part::check_counter(parent, 0)).try_fold(OP_BYTES, add)
         }
     };
-    Part::creating(nodes).chain(nodes.iter().map(Part::Delete)).try_fold(with_checks?, add)
+    let deletes = nodes.iter().map(|node| Part::Delete(node, checks));
+    Part::creating(nodes).chain(deletes).try_fold(with_checks?, add)
 }
 
 /// The most that deleting a node adds to a transaction.
 pub(super) fn deletion_bytes(node: &Node, checks: Checks) -> usize {
-    let check = match checks {
-        Checks::Guards => Part::guard(node),
-        Checks::Counters => Part::check_counter(node.source_parent(), 0),
+    let check_bytes = match checks {
+        Checks::Guards => 0,
+        Checks::Counters => Part::check_counter(node.source_parent(), 0).bytes(),
     };
-    Part::Delete(node).bytes() + check.bytes()
+    Part::Delete(node, checks).bytes() + check_bytes
 }

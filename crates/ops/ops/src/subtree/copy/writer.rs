@@ -10,7 +10,6 @@ use client::{Client, Error, ErrorCode, Stat};
 
 use super::Node;
 use super::transaction::{CHECK_PREFIX, Checks, Part, deletion_bytes, move_bytes};
-use crate::subtree::guards::at_guarded_node;
 use crate::subtree::path::{name, parent};
 use crate::subtree::sequence::PLACEHOLDER;
 
@@ -73,11 +72,12 @@ impl<'a> Writer<'a> {
         let first_children =
             self.nodes.windows(2).filter(|it| it[1].source_parent() == it[0].source);
         let nodes = self.nodes[..1].iter().chain(first_children.map(|pair| &pair[1]));
-        let guards = Vec::from_iter(nodes.map(Part::guard));
-        let largest = guards.iter().map(Part::bytes).fold(1, usize::max);
-        for some in guards.chunks((self.batch_bytes / largest).max(1)) {
+        let checks = Vec::from_iter(nodes.map(Part::CheckPermission));
+        let largest = checks.iter().map(Part::bytes).fold(1, usize::max);
+        for some in checks.chunks((self.batch_bytes / largest).max(1)) {
             let reply = self.client.multi(&Vec::from_iter(some.iter().flat_map(Part::ops)));
-            reply.await.map_err(at_guarded_node).map_err(|error| match error.code() {
+            reply.await.map_err(|error| match error.code() {
+                ErrorCode::NoNode => changed(error.path().unwrap_or_default()),
                 ErrorCode::NoAuth => error.because("moving it needs DELETE on its parent"),
                 _ => error,
             })?;
@@ -154,10 +154,10 @@ impl<'a> Writer<'a> {
         for _ in 0..ATTEMPTS_MAX {
             // A counter is read before the children whose replacement it is to show.
             let mut parts = match checks {
-                Checks::Guards => nodes.iter().map(Part::guard).collect(),
+                Checks::Guards => Vec::new(),
                 Checks::Counters => self.counter_checks(nodes).await?,
             };
-            let deletes = self.deletes(nodes).await?;
+            let deletes = self.deletes(nodes, checks).await?;
             if self.atomic_bytes.is_some() {
                 parts.extend(Part::creating(nodes));
             }
@@ -190,11 +190,11 @@ impl<'a> Writer<'a> {
     }
 
     /// Children first.
-    async fn deletes(&self, nodes: &'a [Node]) -> Result<Vec<Part<'a>>, Error> {
+    async fn deletes(&self, nodes: &'a [Node], checks: Checks) -> Result<Vec<Part<'a>>, Error> {
         let mut deletes = Vec::new();
         for some in nodes.rchunks(self.reads_in_flight) {
             let existing = self.unchanged(&Vec::from_iter(some)).await?;
-            deletes.extend(existing.into_iter().rev().map(Part::Delete));
+            deletes.extend(existing.into_iter().rev().map(|node| Part::Delete(node, checks)));
         }
         Ok(deletes)
     }
@@ -219,10 +219,10 @@ impl<'a> Writer<'a> {
 
     async fn commit(&mut self, parts: &[Part<'_>]) -> Result<(), Error> {
         let reply = self.client.multi(&Vec::from_iter(parts.iter().flat_map(Part::ops)));
-        reply.await.map_err(at_guarded_node).map_err(explain_placeholder)?;
+        reply.await.map_err(explain_placeholder)?;
         let before = self.created + self.deleted;
         self.created += parts.iter().filter(|part| matches!(part, Part::Create(_))).count();
-        self.deleted += parts.iter().filter(|part| matches!(part, Part::Delete(_))).count();
+        self.deleted += parts.iter().filter(|part| matches!(part, Part::Delete(..))).count();
         (self.on_commit)((self.created + self.deleted - before) as u64);
         Ok(())
     }

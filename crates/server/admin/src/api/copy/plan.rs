@@ -34,10 +34,7 @@ impl Plan {
     pub async fn new(caller: &Arc<Caller>, from: &str, to: &str, action: Action) -> Result<Self> {
         check_paths(caller, from, to).await?;
         let memory = caller.memory.empty();
-        let moving = match action {
-            Action::Copy => None,
-            Action::Move => Some(Checks::offered(&caller.client, from).await?),
-        };
+        let moving = Checks::offered(&caller.client, action).await?;
         let mut plan = Plan {
             moving,
             nodes: Nodes::default(),

@@ -7,7 +7,6 @@ use foldhash::fast::RandomState;
 use hashbrown::HashMap;
 use peer::{ConnId, Effects};
 use proto::clickhouse::Operation;
-use proto::guard::Guard;
 use proto::jute::{Limits, Reader};
 use proto::{AclList, CreateMode, MultiHeader, OpCode, ReplyHeader, Request, SessionId, Stat};
 use proto::{CreateKind, SubRequest, Txn, perms};
@@ -157,12 +156,6 @@ fn describe_part(part: &SubRequest<'_>) -> Change {
     Change { operation, path: part.path().map(str::to_owned), mode }
 }
 
-impl Change {
-    fn is_guard(&self) -> bool {
-        self.operation.is_empty() && self.path.as_deref().and_then(Guard::parse).is_some()
-    }
-}
-
 impl Trail {
     fn log(&self, asked: &PendingRequest, reply: &[u8], limits: Limits) {
         let mut reader = Reader::with_limits(reply, limits);
@@ -200,11 +193,7 @@ impl Trail {
         let paths = if is_success { created_paths(reader, &asked.changes) } else { None };
         let Some(created) = paths else {
             let whole = Change { operation: "multiOperation", path: None, mode: None };
-            let failed = match &asked.changes[..] {
-                [guard, write] if guard.is_guard() && !write.operation.is_empty() => write,
-                _ => &whole,
-            };
-            self.entry(asked, failed, failed.path.as_deref()).log(Outcome::Failure);
+            self.entry(asked, &whole, None).log(Outcome::Failure);
             return;
         };
         for (change, created) in asked.changes.iter().zip(&created) {

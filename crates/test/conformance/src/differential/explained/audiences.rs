@@ -40,9 +40,9 @@ const APPLICATIONS: &[Entry] = &[
          The order within a session is unchanged. See [Limits](limits.md#connections).",
     ),
     (
-        "A check can be a guard",
-        "In a multi, a check with version -2 of a child named `oxkeeper-unchanged-...` is a \
-         [guard](subtrees.md#guards) of its parent. Java answers NONODE.",
+        "A version can be a guard",
+        "A write also passes if its expected version is a [guard](subtrees.md#guards), a negative \
+         checksum of the node's stat. Java answers BADVERSION.",
     ),
     (
         "A quorum confirms each sync",
