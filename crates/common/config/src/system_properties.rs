@@ -228,8 +228,13 @@ impl SystemProperties {
 
     fn add_jvm_variable(&mut self, name: &'static str, text: Option<String>) {
         let origin = Origin::Environment(name);
-        match jvm_options::split_jvm_options(&text.unwrap_or_default()) {
+        let text = text.unwrap_or_default();
+        match jvm_options::split_jvm_options(&text) {
             Some(words) => self.add_options(words, &origin),
+            // The start goes on, so the other options must not be lost: they may ask for protection.
+            None if is_one_of(&origin, &READ_BY_OPENJ9) => {
+                self.add_options(text.split_whitespace().map(str::to_owned), &origin);
+            }
             None => self.fail(&origin, "Unmatched quote. Close it or remove it".to_owned()),
         }
     }
@@ -237,24 +242,23 @@ impl SystemProperties {
     /// Adds options, and those of the files that they name.
     fn add_options(&mut self, options: impl IntoIterator<Item = String>, origin: &Origin) {
         let has_launcher = !is_one_of(origin, &READ_BY_JVM) && !is_one_of(origin, &READ_BY_OPENJ9);
-        // The launcher expands `@file` first, so such a file may name an options file of the JVM.
+        // Only the launcher expands `@file`. It does so first, so such a file may name an options file
+        // of the JVM.
         let mut launched = Vec::new();
         let mut unrecognized = None;
         for option in options {
-            match argument_file(&option).map(|path| self.read_file(path)) {
+            match argument_file(&option).filter(|_| has_launcher).map(|path| self.read_file(path)) {
                 Some(Ok(text)) => {
                     let words = jvm_options::split_argument_file(&text);
                     // The file may go on with the main class and its arguments.
                     launched.extend(words.into_iter().take_while(|word| !is_main_class(word)));
                 }
-                Some(Err(reason)) if has_launcher => self.fail(origin, reason),
-                // To the JVM, `@file` is a word like any other that is no option.
-                Some(Err(reason)) => unrecognized = unrecognized.or(Some(reason)),
+                Some(Err(reason)) => self.fail(origin, reason),
                 None => launched.push(option),
             }
         }
         if !has_launcher {
-            unrecognized = unrecognized.or(first_unrecognized(&launched, ""));
+            unrecognized = first_unrecognized(&launched, "");
         } else if *origin != Origin::Argument {
             // A command line goes on with a class or a file, but a variable has options only.
             self.refuse_main_class(&launched, origin);
@@ -327,8 +331,11 @@ impl SystemProperties {
         })
     }
 
+    /// Stops the start, if that would stop Java. Otherwise the log says what is ignored.
     fn fail(&mut self, origin: &Origin, reason: String) {
-        if !is_one_of(origin, &READ_BY_OPENJ9) {
+        if is_one_of(origin, &READ_BY_OPENJ9) {
+            self.ignore(&format!("a broken option ({reason})"), origin);
+        } else {
             self.unreadable.get_or_insert((origin.clone(), reason));
         }
     }

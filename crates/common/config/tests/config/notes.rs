@@ -89,6 +89,22 @@ fn a_broken_option_is_refused_only_where_it_stops_java() {
 }
 
 #[test]
+fn options_count_where_java_applies_them() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("options");
+    std::fs::write(&file, "-Da=b").unwrap();
+    let of_file = format!("-XX:+IgnoreUnrecognizedVMOptions @{}", file.display());
+    for (name, text, value) in [
+        ("JDK_JAVA_OPTIONS", of_file.as_str(), Some("b")),
+        ("JAVA_TOOL_OPTIONS", &of_file, None),
+        ("OPENJ9_JAVA_OPTIONS", "-Dc=it's -Da=b", Some("b")),
+    ] {
+        let variable = |asked: &str| (asked == name).then(|| text.to_owned());
+        assert_eq!(config::SystemProperties::of_server(variable, &[]).value("a"), value, "{name}");
+    }
+}
+
+#[test]
 fn a_stray_word_in_an_options_file_is_judged_as_the_jvm_does() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("options");

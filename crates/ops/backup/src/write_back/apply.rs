@@ -142,13 +142,18 @@ impl<'a> Writer<'a> {
 
     async fn set_data(&mut self) -> Result<(), Error> {
         let mut progress = self.observer.progress(Unit::NodesOverwritten, None);
-        let nodes =
-            self.plan.nodes().filter(|(index, _, _)| !self.plan.refills.contains_key(index));
-        for (index, node, action) in nodes {
-            if let Action::Overwrite { sets_acl: true, .. } = action {
-                let reply = self.client.set_acl(&node.path, &self.first_acl(index), None);
+        let plan = self.plan;
+        let nodes = || plan.nodes().filter(|(index, _, _)| !plan.refills.contains_key(index));
+        for (index, node, action) in nodes() {
+            // The mark of a temporary ACL is right only after the planned version.
+            if let Action::Overwrite { sets_acl: true, aversion, .. } = action {
+                let reply = self.client.set_acl(&node.path, &self.first_acl(index), Some(aversion));
                 self.pipeline.send(reply, 0, &[]).await?;
             }
+        }
+        // No value may be written under another ACL than its own.
+        self.pipeline.drain().await?;
+        for (_, node, action) in nodes() {
             if let Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true } =
                 action
             {
@@ -231,10 +236,11 @@ impl<'a> Writer<'a> {
     async fn set_acls(&mut self) -> Result<(), Error> {
         let (client, plan) = (self.client, self.plan);
         let mut progress = self.observer.progress(Unit::AclsSet, None);
-        // A refill that was not made has left the node's own ACL.
+        // A refill that was refused has not given its node a temporary ACL.
         let is_due = |(index, _, action): &(usize, &Node, Action)| {
-            matches!(action, Action::Finish { .. })
-                || (has_temporary_acl(plan, *index) && !self.kept.contains(index))
+            let is_untouched =
+                matches!(action, Action::Overwrite { .. }) && self.kept.contains(index);
+            needs_final_acl(plan, *index) && !is_untouched
         };
         let finish = |(_, node, _)| async move { (node, finish_acl(client, node).await) };
         let mut outcomes =
@@ -243,7 +249,7 @@ impl<'a> Writer<'a> {
             match outcome.map_err(|error| (error.code(), error)) {
                 // An empty container may be gone already.
                 Ok(()) | Err((ErrorCode::NoNode, _)) => progress.add(1),
-                Err((ErrorCode::BadVersion, _)) => {
+                Err((ErrorCode::BadVersion | ErrorCode::DataInconsistency, _)) => {
                     self.warnings.push(acl_left_warning(node));
                 }
                 Err((_, error)) => return Err(error),
@@ -352,25 +358,28 @@ mod tests {
     use super::*;
     use crate::observer::Silent;
 
+    const KEEPING: WriteOptions = WriteOptions {
+        dry_run: false,
+        overwrite: false,
+        prune: false,
+        max_sequence_steps: None,
+        partial: false,
+    };
+
+    fn subtree_of(node: Node) -> Subtree {
+        Subtree { nodes: vec![node], top: 0, ephemerals: 0, granted: Vec::new(), is_own: true }
+    }
+
     #[tokio::test]
     async fn a_temporary_acl_that_is_changed_after_the_plan_stays_as_it_is() {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
         let temporary = acl::temporary(&AclList::read_only(), &Id::new("ip", "127.0.0.1"), 0);
-        let args = WriteOptions {
-            dry_run: false,
-            overwrite: false,
-            prune: false,
-            max_sequence_steps: None,
-            partial: false,
-        };
         for (path, data) in [("/written", Data::NULL), ("/unwritten", Data::new(b"old"))] {
             let left = NewNode::from(CreateMode::Persistent).acl(temporary.clone());
             client.create(path, left).await.unwrap();
-            let node = Node::read_only(path, data);
-            let (nodes, granted) = (vec![node], Vec::new());
-            let subtree = Subtree { nodes, top: 0, ephemerals: 0, granted, is_own: true };
-            let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+            let subtree = subtree_of(Node::read_only(path, data));
+            let plan = Plan::make(client.clone(), &subtree, &KEEPING, 1, &Silent).await.unwrap();
             assert!(matches!(plan.actions[0], Action::Finish { .. }), "{path}");
             let closed: AclList = temporary.entries()[1..].to_vec().into();
             client.set_acl(path, &closed, None).await.unwrap();
@@ -381,6 +390,20 @@ mod tests {
             assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
             assert!(warnings.last().unwrap().contains("was not restored"), "{warnings:?}");
         }
+    }
+
+    #[tokio::test]
+    async fn an_overwrite_stops_at_an_acl_that_was_set_after_the_plan() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        client.create("/a", "new").await.unwrap();
+        let args = WriteOptions { overwrite: true, ..KEEPING };
+        let subtree = subtree_of(Node::read_only("/a", Data::new(b"old")));
+        let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+        let theirs = client.set_acl("/a", &AclList::open(), None).await.unwrap();
+        let refusal = apply(&client, &plan, 1, &Silent).await.unwrap_err();
+        assert_eq!(refusal.code(), ErrorCode::BadVersion);
+        assert_eq!(client.exists("/a").await.unwrap(), Some(theirs));
     }
 
     #[tokio::test]

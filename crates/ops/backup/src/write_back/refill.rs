@@ -6,6 +6,8 @@ use proto::{AclList, Stat};
 
 use super::Node;
 
+const ACL_UNKNOWN: &str = "was not reset, but its ACL may have changed; check that";
+
 pub(super) fn is_unwritten(stat: &Stat) -> bool {
     stat.version == 0 && stat.data_length == 0
 }
@@ -52,13 +54,18 @@ pub(super) async fn refill(
         Err(error) => match error.code() {
             ErrorCode::BadVersion => "was kept: another client has written it meanwhile",
             ErrorCode::NoAuth => "was kept: resetting it needs WRITE and ADMIN",
+            ErrorCode::DataInconsistency => {
+                // A later run would take a temporary ACL on the other client's node for its own.
+                let _ = client.set_acl(path, &node.acl, Some(1)).await;
+                return Ok(Some(ACL_UNKNOWN));
+            }
             _ => return Err(error),
         },
     };
     let Some((before, after)) = replaced else { return Ok(Some(why)) };
     Ok(Some(match replace_acl(client, path, &after, &before).await {
         Ok(_) => why,
-        Err(_) => "was not reset, but its ACL may have changed; check that",
+        Err(_) => ACL_UNKNOWN,
     }))
 }
 

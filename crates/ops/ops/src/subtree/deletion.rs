@@ -3,7 +3,7 @@
 use client::{Client, Error, ErrorCode, Op};
 use proto::guard;
 
-use super::guards::{Seen, are_guards_known};
+use super::guards::{Seen, are_guards_known, require_guards};
 use super::pipeline::Pipeline;
 
 /// Well below the default of `jute.maxbuffer`.
@@ -91,7 +91,9 @@ impl Deletion {
                     }
                 }
             }
-            self.run(&targets).await?;
+            if self.run(&targets).await?.is_some() && is_guarded {
+                require_guards(&self.client).await?;
+            }
         }
         Ok(())
     }

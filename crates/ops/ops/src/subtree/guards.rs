@@ -13,6 +13,13 @@ pub async fn are_guards_known(client: &Client) -> Result<bool, Error> {
     }
 }
 
+/// Fails if the leader no longer knows guards, and so refuses them although no node has changed.
+pub(super) async fn require_guards(client: &Client) -> Result<(), Error> {
+    let why = "another server has become the leader; try again";
+    let is_known = are_guards_known(client).await?;
+    is_known.then_some(()).ok_or_else(|| Error::new(ErrorCode::Unimplemented).because(why))
+}
+
 /// A node's value as a user has seen it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Seen {
@@ -71,7 +78,17 @@ pub async fn replace_acl(
     match client.set_acl(path, acl, Some(guard)).await {
         Err(error) if error.code() == ErrorCode::BadVersion => {
             compare(client, path, guard).await?;
-            let written = client.set_acl(path, acl, Some(seen.aversion)).await?;
+            // The ACL that the write replaces is read along, in case it is that of a later node.
+            let (before, written) =
+                (client.acl(path), client.set_acl(path, acl, Some(seen.aversion)));
+            let (before, written) = (before.await, written.await?);
+            if let Ok((theirs, stat)) = before
+                && stat.czxid == written.czxid
+                && stat.czxid != seen.czxid
+                && client.set_acl(path, &theirs, Some(written.aversion)).await.is_ok()
+            {
+                return Err(error);
+            }
             require_same_node(path, seen.czxid, written)
         }
         result => result,
@@ -93,8 +110,8 @@ pub async fn delete_together(
     client.multi(&Vec::from_iter(below.chain([top]))).await.map(drop)
 }
 
-/// Judges a guard that the leader has refused. A change is never undone, so a node that passes here
-/// shows that the leader knows no guards.
+/// Judges a guard that the leader has refused. Zxids and versions only grow, so a node that passes
+/// here has not changed, and the leader knows no guards.
 async fn compare(client: &Client, path: &str, guard: i32) -> Result<Stat, Error> {
     // Unlike `exists`, this needs only one of READ and ADMIN.
     let (synced, read) = (client.sync(path), client.acl(path));

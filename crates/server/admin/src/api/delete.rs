@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::api::error::{Error, Result};
 use crate::api::jobs::to_completion;
 use crate::api::memory::{names_bytes, request_bytes};
+use crate::api::node::require_version;
 use crate::api::request::{Caller, NodePath, ShownZxid};
 use crate::json_response;
 
@@ -61,7 +62,9 @@ impl Parameters {
         let (path, version) = (&*self.path, self.version);
         match self.mzxid {
             Some(ShownZxid(mzxid)) => {
-                Seen { path: path.to_owned(), version, mzxid }.delete(client, below).await
+                let seen = Seen { path: path.to_owned(), version, mzxid };
+                require_version(client, &seen).await?;
+                seen.delete(client, below).await
             }
             None => delete_together(client, path, version, below).await,
         }

@@ -163,6 +163,7 @@ pub(crate) async fn set(
     let stat = match (mzxid, data.as_deref()) {
         (Some(ShownZxid(mzxid)), data) => {
             let seen = Seen { path: path.to_string(), version, mzxid };
+            require_version(&caller.client, &seen).await?;
             seen.set(&caller.client, data).await?
         }
         (None, Some(data)) => caller.client.set(&path, data, Some(version)).await?,
@@ -174,6 +175,16 @@ pub(crate) async fn set(
 /// The stat of a node that must exist.
 pub(crate) async fn stat(client: &Client, path: &str) -> Result<Stat, client::Error> {
     client.exists(path).await?.ok_or_else(|| client::Error::new(ErrorCode::NoNode).at(path))
+}
+
+/// Refuses a version that does not belong to the `mzxid`, which alone goes into a guard. The write
+/// reports whatever else is wrong.
+pub(crate) async fn require_version(client: &Client, seen: &Seen) -> Result<(), client::Error> {
+    let Ok((_, now)) = client.acl(&seen.path).await else { return Ok(()) };
+    if now.mzxid == seen.mzxid && ![-1, now.version].contains(&seen.version) {
+        return Err(client::Error::new(ErrorCode::BadVersion).at(&seen.path));
+    }
+    Ok(())
 }
 
 /// Refuses a node that is not the one whose `czxid` the caller has seen.

@@ -59,7 +59,11 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
             let has_support =
                 voters.is_quorum(is_with_it) || (voters.absent().is_empty() && !is_opposed);
             let would_replace = voters.others().any(|(_, other)| predates_restore(other, own));
-            if has_support && !would_replace { Stance::Stand } else { Stance::StandBack }
+            match (would_replace, has_support, restored_java(voters)) {
+                (false, true, _) => Stance::Stand,
+                (false, false, Some((candidate, end))) => Stance::Second(candidate, end),
+                _ => Stance::StandBack,
+            }
         }
         // The few that it reaches would pass its vote on, and elect a server that cannot lead.
         Integrity::Intact if has_waited && reaches_any && !reaches_quorum => Stance::StandBack,
@@ -83,13 +87,27 @@ pub(super) fn stance(voters: &Voters<'_>, search: Search) -> Stance {
     }
 }
 
-/// Whether this server has restored data, and a voter has other data. The server stays out, and so
-/// misses that voter's writes. From then on no Java voter is sure: it may have lost them, and would not
-/// say so.
+/// Whether this server has restored data, and a voter has other data, which may be newer. From then on
+/// no Java voter is sure: it may have lost that data, and would not say so.
 pub(super) fn is_opposed(voters: &Voters<'_>) -> bool {
     let has_other_data =
         |(_, other): (_, &Report)| other.has_data() && is_foreign(other, voters.own);
     voters.own.is_restored() && voters.others().any(has_other_data)
+}
+
+/// A Java voter that votes for itself, with all that this restored server has. A vote for another
+/// server would show nothing, because an empty voter repeats the best one that it hears.
+fn restored_java(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
+    let votes = voters.others().filter(|(_, other)| other.status.is_none()).filter_map(
+        |(server, other)| {
+            other.vote.filter(|(candidate, _)| {
+                *candidate == server && other.state == ServerState::Looking
+            })
+        },
+    );
+    votes
+        .filter(|(_, end)| *end >= voters.own.history_end())
+        .max_by_key(|(server, end)| (*end, *server))
 }
 
 /// Whether this server, which looks for a leader, is empty where another has history.

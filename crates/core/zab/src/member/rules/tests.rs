@@ -285,6 +285,19 @@ fn restored_data_does_not_shut_out_a_voter_with_data_by_the_vote_of_java() {
 }
 
 #[test]
+fn restored_data_that_was_opposed_votes_for_a_java_voter_with_the_same_restore() {
+    for third in [Kind::Sure(1), Kind::Absent] {
+        let mut all = [(1, Kind::Restored), (2, Kind::EmptyJava), (3, third)]
+            .map(|(id, kind)| report(ServerId(id), kind));
+        let restored = all[0].as_ref().unwrap().history_end();
+        all[1].as_mut().unwrap().vote = Some((ServerId(2), restored));
+        let search = Search { was_opposed: true, ..search(true) };
+        let found = with_reports(all, |voters| stance(voters, search));
+        assert_eq!(found, Stance::Second(ServerId(2), restored), "{third:?}");
+    }
+}
+
+#[test]
 fn an_ensemble_that_lacks_a_sure_voter_names_the_absent_one_beside_a_foreign_one() {
     let quorums = Quorums::new(Verifier::majority((1..=5).map(ServerId)).unwrap());
     let mut reports = Reports::default();

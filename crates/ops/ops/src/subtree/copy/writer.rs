@@ -10,6 +10,7 @@ use client::{Client, Error, ErrorCode, Stat};
 
 use super::Node;
 use super::transaction::{CHECK_PREFIX, Checks, Part, deletion_bytes, move_bytes};
+use crate::subtree::guards::require_guards;
 use crate::subtree::path::{name, parent};
 use crate::subtree::sequence::PLACEHOLDER;
 
@@ -165,6 +166,9 @@ impl<'a> Writer<'a> {
             let Err(error) = self.commit(&parts).await else { return Ok(()) };
             match (error.code(), error.path()) {
                 (ErrorCode::NoNode, path) if path != Some(&self.nodes[0].target) => {}
+                (ErrorCode::BadVersion, _) if checks == Checks::Guards => {
+                    return require_guards(self.client).await.and(Err(error));
+                }
                 (ErrorCode::NotEmpty, Some(path)) => return Err(changed(path)),
                 (ErrorCode::NoAuth, Some(path)) if path.ends_with(CHECK_PREFIX) => {
                     let error = Error::new(ErrorCode::NoAuth).at(parent(path).unwrap_or("/"));
