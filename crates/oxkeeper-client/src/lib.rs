@@ -32,13 +32,16 @@
 //! can know whether to retry them. A request is queued when its method is called, not when it is
 //! awaited: see [`Pending`].
 //!
+//! The client reports to `tracing`: a new connection at INFO, a failed one and the end of the session
+//! at WARN, and each attempt to connect at DEBUG. No event has a password or the data of a node.
+//!
 //! # Features
 //!
 //! All are on by default. Only `tls` needs a C compiler, and `kerberos` does on Windows.
 //!
 //! | feature | adds |
 //! | --- | --- |
-//! | `tls` | `Options::tls` and `Options::tls_with`, with rustls and AWS-LC |
+//! | `tls` | `Options::tls_dir`, `Options::tls` and `Options::tls_with`, with rustls and AWS-LC |
 //! | `sasl` | `Options::login` with a user name and password (DIGEST-MD5) |
 //! | `kerberos` | `Identity::Kerberos` and `Tickets` (GSSAPI); implies `sasl` |
 //!
@@ -49,6 +52,7 @@
 
 pub mod clickhouse;
 mod client;
+mod compound;
 mod connect_string;
 mod driver;
 mod error;

@@ -1,5 +1,6 @@
 //! Configures and opens a client.
 
+use std::fmt;
 use std::time::Duration;
 
 use proto::ErrorCode;
@@ -28,7 +29,19 @@ pub struct Options {
     timeout: Duration,
     allows_read_only: bool,
     session: Option<Session>,
+    digest: Option<Digest>,
     connect: ConnectOptions,
+}
+
+/// `user:password`
+#[derive(Clone)]
+struct Digest(String);
+
+/// Omits the password.
+impl fmt::Debug for Digest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Digest")
+    }
 }
 
 impl Default for Options {
@@ -44,6 +57,7 @@ impl Options {
             timeout: Duration::from_secs(30),
             allows_read_only: false,
             session: None,
+            digest: None,
             connect: ConnectOptions::default(),
         }
     }
@@ -72,6 +86,28 @@ impl Options {
         self
     }
 
+    /// Logs in with a password, as a user of `oxkeeper user` or of a `digest` ACL. The password is sent
+    /// as it is, so use TLS outside of a trusted network.
+    ///
+    /// A wrong password does not fail the connection: protected nodes then answer NOAUTH.
+    #[must_use]
+    pub fn digest_login(mut self, user: &str, password: &str) -> Self {
+        self.digest = Some(Digest(format!("{user}:{password}")));
+        self
+    }
+
+    /// Connects with TLS, by the files of a folder that `oxkeeper tls` has written. It trusts `ca.crt`,
+    /// and presents `tls.crt` with `tls.key` if they exist. Each connection reads them again, so a
+    /// renewal needs no restart.
+    ///
+    /// # Errors
+    /// BADARGUMENTS if a file cannot be used.
+    #[cfg(feature = "tls")]
+    pub fn tls_dir(self, dir: impl AsRef<std::path::Path>) -> Result<Self, Error> {
+        let dir = crate::security::tls_dir::TlsDir::open(dir.as_ref())?;
+        Ok(self.tls_with(move || dir.config()))
+    }
+
     /// Connects with TLS. `config` holds the trusted certificates and the client certificate.
     #[must_use]
     #[cfg(feature = "tls")]
@@ -95,6 +131,9 @@ impl Options {
     /// Authenticates every connection with SASL, by password (DIGEST-MD5) or Kerberos (GSSAPI),
     /// before any request is sent. If a server rejects it, the client ends in
     /// [`State::AuthFailed`](crate::State::AuthFailed).
+    ///
+    /// The servers need a JAAS file for it. The users of `oxkeeper user` and of `digest` ACLs log in
+    /// with [`Options::digest_login`] instead.
     #[must_use]
     #[cfg(feature = "sasl")]
     pub fn login(mut self, identity: impl Into<crate::Identity>) -> Self {
@@ -168,6 +207,10 @@ impl Options {
         let (commands, status) = driver::spawn(settings, self.connect);
         let client = Client::new(commands, status, parsed);
         let watcher = client.watcher();
+        if let Some(Digest(credentials)) = self.digest {
+            // A rejection ends the client, and so shows in its state.
+            drop(client.add_auth("digest", credentials.as_bytes()));
+        }
         Ok((client, watcher))
     }
 }

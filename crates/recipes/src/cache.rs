@@ -32,6 +32,34 @@ pub struct CachedNode {
     pub stat: Stat,
 }
 
+/// How a node differs between two snapshots; see [`TreeCache::changes`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Change {
+    /// The node is new.
+    Created {
+        /// Its full path.
+        path: String,
+        /// What it is now.
+        node: CachedNode,
+    },
+    /// Its data was written, possibly with the same bytes.
+    Updated {
+        /// Its full path.
+        path: String,
+        /// What it was.
+        old: CachedNode,
+        /// What it is now.
+        node: CachedNode,
+    },
+    /// The node is gone.
+    Deleted {
+        /// Its full path.
+        path: String,
+        /// What it was.
+        old: CachedNode,
+    },
+}
+
 /// A copy of a subtree that a background task keeps current.
 ///
 /// Each snapshot is a state that the subtree really had, so a transaction appears whole or not at
@@ -49,6 +77,8 @@ pub struct CachedNode {
 #[derive(Debug)]
 pub struct TreeCache {
     published: watch::Receiver<Published>,
+    /// The snapshot that the changes so far have led to.
+    reported: Arc<Tree>,
     _task: AbortOnDrop,
 }
 
@@ -78,7 +108,8 @@ impl TreeCache {
     ) -> Result<Self, Error> {
         let (sender, published) = watch::channel(Published::default());
         let task = tokio::spawn(run(source.into(), path.to_owned(), depth, sender));
-        let mut cache = TreeCache { published, _task: AbortOnDrop(task.abort_handle()) };
+        let _task = AbortOnDrop(task.abort_handle());
+        let mut cache = TreeCache { published, reported: Arc::default(), _task };
         cache.next().await?;
         cache.published.mark_changed();
         Ok(cache)
@@ -102,6 +133,61 @@ impl TreeCache {
             _ => Err(runtime_stopped()),
         }
     }
+
+    /// Waits until nodes differ from those of the last call, and returns the differences. The first
+    /// call reports every node as created. Cancel safe.
+    ///
+    /// Deletions come first, children before their parents, and then the others, parents first. A node
+    /// that was replaced is deleted and created. Of several writes between two calls only the result
+    /// shows.
+    ///
+    /// ```no_run
+    /// # use oxkeeper_recipes::{Change, Error, TreeCache};
+    /// # async fn example(mut cache: TreeCache) -> Result<(), Error> {
+    /// for change in cache.changes().await? {
+    ///     match change {
+    ///         Change::Created { path, .. } | Change::Updated { path, .. } => println!("load {path}"),
+    ///         Change::Deleted { path, .. } => println!("forget {path}"),
+    ///     }
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// As [`next`](Self::next).
+    pub async fn changes(&mut self) -> Result<Vec<Change>, Error> {
+        let mut tree = self.snapshot();
+        loop {
+            let changes = differences(&self.reported, &tree);
+            self.reported = tree;
+            if !changes.is_empty() {
+                return Ok(changes);
+            }
+            tree = self.next().await?;
+        }
+    }
+}
+
+fn differences(before: &Tree, after: &Tree) -> Vec<Change> {
+    let is_gone = |(path, old): &(&String, &CachedNode)| {
+        after.get(*path).is_none_or(|node| node.stat.czxid != old.stat.czxid)
+    };
+    let gone = before.iter().rev().filter(is_gone);
+    let mut changes = Vec::from_iter(
+        gone.map(|(path, old)| Change::Deleted { path: path.clone(), old: old.clone() }),
+    );
+    for (path, node) in after {
+        match before.get(path).filter(|old| old.stat.czxid == node.stat.czxid) {
+            None => changes.push(Change::Created { path: path.clone(), node: node.clone() }),
+            Some(old) if old.stat.mzxid == node.stat.mzxid => {}
+            Some(old) => {
+                let (path, old, node) = (path.clone(), old.clone(), node.clone());
+                changes.push(Change::Updated { path, old, node });
+            }
+        }
+    }
+    changes
 }
 
 async fn run(source: ClientSource, root: String, depth: usize, sender: watch::Sender<Published>) {

@@ -59,7 +59,7 @@ mod retry;
 mod source;
 
 pub use barrier::Barrier;
-pub use cache::{CachedNode, Tree, TreeCache};
+pub use cache::{CachedNode, Change, Tree, TreeCache};
 pub use counter::{Counter, IdGenerator};
 pub use discovery::{Instance, Instances, Registry, ServiceWatch};
 pub use election::{Election, LeaderWatch};

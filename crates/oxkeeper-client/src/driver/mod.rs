@@ -9,9 +9,10 @@ use std::time::Instant;
 
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{oneshot, watch};
+use tracing::{debug, info, warn};
 
 use crate::machine::{Input, Machine, Output, Reply, Settings, WatcherId};
-use crate::{Event, Session, State};
+use crate::{Event, Server, Session, State};
 pub(crate) use connect::{ConnectOptions, Connector, Prover};
 use link::{Link, LinkEvent};
 use probe::Probe;
@@ -56,6 +57,7 @@ pub(crate) fn spawn(
         machine,
         probe: Probe::new(options.tls.clone()),
         link: Link::new(options),
+        server: None,
         listeners: HashMap::new(),
         status: sender,
     };
@@ -71,6 +73,8 @@ fn seed() -> u64 {
 struct Driver {
     machine: Machine<Token>,
     link: Link,
+    /// The server of the last attempt to connect.
+    server: Option<Server>,
     probe: Probe,
     listeners: HashMap<WatcherId, UnboundedSender<Event>>,
     status: watch::Sender<Status>,
@@ -137,8 +141,16 @@ impl Driver {
     }
 
     fn on_failure(&mut self, reason: String) {
-        self.status.send_modify(|status| status.last_error = Some(reason));
+        self.note_failure(reason);
         self.handle(Input::Disconnected);
+    }
+
+    fn note_failure(&self, reason: String) {
+        // A server closes the connection after the session.
+        if !self.machine.has_ended() {
+            warn!(session = %self.machine.session().id, reason, "connection failed");
+        }
+        self.status.send_modify(|status| status.last_error = Some(reason));
     }
 
     /// Executes the state machine's outputs.
@@ -150,11 +162,12 @@ impl Driver {
         });
         while let Some(output) = self.machine.poll_output() {
             match output {
-                Output::Connect { server, attempt } => self.link.connect(server, attempt),
-                Output::Failure(why) => {
-                    let reason = self.link.describe(&why);
-                    self.status.send_modify(|status| status.last_error = Some(reason));
+                Output::Connect { server, attempt } => {
+                    debug!(%server, "connecting");
+                    self.server = Some(server.clone());
+                    self.link.connect(server, attempt);
                 }
+                Output::Failure(why) => self.note_failure(self.link.describe(&why)),
                 Output::Disconnect => self.link.close(),
                 Output::Probe(server) => self.probe.start(server),
                 Output::Reply(token, reply) => {
@@ -184,6 +197,20 @@ impl Driver {
         }
     }
 
+    fn trace(&self, state: State) {
+        let Session { id: session, timeout, .. } = self.machine.session();
+        let server = self.server.as_ref().map(tracing::field::display);
+        match state {
+            State::Connected => info!(%session, server, ?timeout, "connected"),
+            State::ConnectedReadOnly => info!(%session, server, ?timeout, "connected read-only"),
+            State::Expired => warn!(%session, "session expired"),
+            State::AuthFailed => warn!(%session, server, "login refused"),
+            State::Closed => debug!(%session, "session closed"),
+            // The failure of the connection was reported, with its cause.
+            State::Connecting => {}
+        }
+    }
+
     fn on_state(&mut self, state: State) {
         self.status.send_modify(|status| {
             status.state = state;
@@ -192,6 +219,7 @@ impl Driver {
                 status.last_error = None;
             }
         });
+        self.trace(state);
         self.broadcast(&Event::State(state));
         if !state.is_alive() {
             // Dropping the senders ends each watcher's stream after the last event.

@@ -59,7 +59,10 @@ impl<T> Machine<T> {
         // The final token may be empty or null. Any earlier null token means that the server has no
         // SASL.
         if token.is_none() && !sasl.client.is_done() {
-            return self.refuse("SASL authentication failed: SASL is not enabled on the server");
+            return self.refuse(
+                "SASL authentication failed: SASL is not enabled on the server. A user with a \
+                 password logs in with the scheme digest instead",
+            );
         }
         match sasl.client.answer(token.unwrap_or_default()) {
             Ok(Some(answer)) => {

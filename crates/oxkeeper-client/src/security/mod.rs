@@ -7,6 +7,8 @@
 mod sasl;
 #[cfg_attr(not(feature = "tls"), path = "tls_disabled.rs")]
 mod tls;
+#[cfg(feature = "tls")]
+pub(crate) mod tls_dir;
 
 pub(crate) use self::sasl::{Identity, SaslClient, start_sasl};
 pub(crate) use self::tls::{TlsConfig, TlsSession};

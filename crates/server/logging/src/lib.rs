@@ -133,7 +133,10 @@ impl LogLevel for Log {
 
 /// Audit events have a threshold of their own, see [`Outputs`].
 fn targets(level: LevelFilter) -> Targets {
-    Targets::new().with_default(level).with_target(AUDIT_TARGET, LevelFilter::TRACE)
+    // The server logs the sessions of its own clients, such as the console's, like any others.
+    let targets =
+        Targets::new().with_default(level).with_target("oxkeeper_client", LevelFilter::OFF);
+    targets.with_target(AUDIT_TARGET, LevelFilter::TRACE)
 }
 
 /// Writes `tracing` events to the outputs.
