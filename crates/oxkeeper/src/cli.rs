@@ -4,7 +4,7 @@ use std::path::Path;
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use command_line::{TargetArgs, closest_name, exit_with_usage};
-use commands::local_ensemble::Ensemble;
+use commands::local_ensemble::{Ensemble, Temporary};
 
 use crate::accept_loss::AcceptDataLoss;
 use crate::completions::Completions;
@@ -95,6 +95,9 @@ pub(crate) struct Server {
     /// Without a configuration: the admin port on 127.0.0.1 [default: 8080]
     #[arg(long, value_name = "PORT")]
     admin_port: Option<String>,
+    // For the help and the completions. `temporary_server` reads a command line with `--temp`.
+    #[command(flatten)]
+    _temporary: Temporary,
 }
 
 impl Server {

@@ -4,6 +4,7 @@ pub(crate) const SERVER: &str = "\
 Examples:
   oxkeeper server conf/zoo.cfg
   oxkeeper server --port 2182 --admin-port 8081 --data-dir ./data
+  oxkeeper server --temp -- pytest
   oxkeeper server -Dzookeeper.snapCount=50000 conf/zoo.cfg
   oxkeeper server 2181 /var/lib/zookeeper
   ZOO_DATA_DIR=./zk/data ZOO_DATA_LOG_DIR=./zk/log oxkeeper server --from-env";

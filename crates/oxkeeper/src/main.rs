@@ -18,6 +18,7 @@ mod shell;
 mod start_report;
 mod system;
 mod systemd;
+mod temporary_server;
 mod tool;
 mod version;
 mod word;
@@ -32,7 +33,8 @@ use apache_tools::toolkit;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    if let Some(code) = commands::run_supervisor_if_requested().or_else(java::run) {
+    let special = commands::run_supervisor_if_requested().or_else(java::run);
+    if let Some(code) = special.or_else(temporary_server::run_if_requested) {
         return code;
     }
     match Cli::read().command {

@@ -328,6 +328,7 @@ pub(crate) fn split_args(args: &[String]) -> (SystemProperties, Vec<&str>) {
             file if file.starts_with('@') && rest.is_empty() && args.peek().is_some() => {
                 flags.push(file)
             }
+            option if server_options::is_option(option) => {}
             flag if flag.starts_with('-') => flags.push(flag),
             arg => rest.push(arg),
         }

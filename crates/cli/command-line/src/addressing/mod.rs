@@ -77,6 +77,11 @@ pub struct Target {
 }
 
 impl Target {
+    /// The target of these settings alone, whatever the variables and the contexts say.
+    pub fn of(settings: Settings) -> Result<Self, Failure> {
+        Target::new(&[Layer { source: Source::Context, settings }], None)
+    }
+
     /// Combines `layers`, of which the first has the highest precedence.
     fn new(layers: &[Layer], timeout: Option<Duration>) -> Result<Self, Failure> {
         let mut settings = Settings::default();

@@ -9,7 +9,7 @@ use ops::{Failure, admin_port};
 use serde::{Deserialize, Serialize};
 use tls::folder;
 
-use super::{Layer, Source, Target};
+use super::Target;
 
 pub(crate) const TLS_DIR_VARIABLE: &str = "OXKEEPER_TLS_DIR";
 
@@ -71,6 +71,20 @@ pub(super) fn variable(name: &str) -> Result<Option<String>, Failure> {
 }
 
 impl Settings {
+    /// The variables that name an ensemble, or a login for it.
+    pub const VARIABLES: [&str; 10] = [
+        "OXKEEPER_SERVERS",
+        "OXKEEPER_ADMIN",
+        "OXKEEPER_CONTEXT",
+        "OXKEEPER_AUTH",
+        "OXKEEPER_PASSWORD_FILE",
+        TLS_DIR_VARIABLE,
+        "OXKEEPER_CACERT",
+        "OXKEEPER_CERT",
+        "OXKEEPER_KEY",
+        "OXKEEPER_TLS",
+    ];
+
     pub(super) fn from_variables() -> Result<Self, Failure> {
         let file = |name| env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from);
         let tls = match variable("OXKEEPER_TLS")?.map(|text| text.trim().to_lowercase()).as_deref()
@@ -126,8 +140,7 @@ impl Settings {
         for url in self.admin_list().into_iter().flat_map(|list| list.split(',')) {
             admin_port::parse_url(url)?;
         }
-        let layer = Layer { source: Source::Context, settings: self.clone() };
-        Target::new(&[layer], None)?.full_path("/").map(drop)
+        Target::of(self.clone())?.full_path("/").map(drop)
     }
 
     /// These settings, with the missing TLS files taken from `tls_dir`. A server may ask for no

@@ -1,14 +1,14 @@
 //! Starts, stops and queries one server process of the local ensemble.
 
 use std::fs::File;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::time::Duration;
+use std::{env, io};
 
 use super::certificates::SETTING;
 use super::layout::{Layout, Prepared};
-use crate::shutdown::{self, EXIT_WITH_PARENT};
+use crate::shutdown;
 
 /// How long to wait for the reply to `srvr`.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -34,37 +34,74 @@ pub(super) struct Status {
     pub(super) zxid: String,
 }
 
+/// How a server is run.
+pub(super) struct Launch {
+    pub id: u16,
+    pub client_port: u16,
+    pub admin_port: Option<u16>,
+    pub is_https: bool,
+    /// A client's certificate, if the client port requires TLS.
+    pub tls_dir: Option<PathBuf>,
+    pub flags: Vec<String>,
+    pub config: PathBuf,
+    pub log: PathBuf,
+    /// Whether the caller's variables and the signals of its terminal are kept from the server.
+    pub is_isolated: bool,
+}
+
 impl Member {
     pub(super) fn start(layout: &Layout<'_>, prepared: Prepared) -> io::Result<Self> {
-        let Prepared { id, client_port: port, admin_port, is_https, is_secure, .. } = prepared;
-        let tls_dir = is_secure.then(|| layout.certificates().client()).filter(|dir| dir.exists());
+        let Prepared { id, client_port, admin_port, is_https, is_secure, .. } = prepared;
         // Its ports become free.
         drop(prepared);
-        let log = File::create(layout.log(id))?;
-        let mut command = Command::new(std::env::current_exe()?);
+        let mut member = Member::new(Launch {
+            id,
+            client_port,
+            admin_port,
+            is_https,
+            tls_dir: is_secure.then(|| layout.certificates().client()).filter(|dir| dir.exists()),
+            flags: Vec::new(),
+            config: layout.config(id),
+            log: layout.log(id),
+            is_isolated: false,
+        })?;
+        member.start_again()?;
+        Ok(member)
+    }
+
+    /// A server that does not run yet.
+    pub(super) fn new(launch: Launch) -> io::Result<Self> {
+        let Launch { id, client_port: port, admin_port, is_https, tls_dir, .. } = launch;
+        let log = File::create(launch.log)?;
+        let mut command = Command::new(env::current_exe()?);
+        if launch.is_isolated {
+            // Sockets on Windows need that variable.
+            command.env_clear().envs(env::var_os("SystemRoot").map(|root| ("SystemRoot", root)));
+            #[cfg(unix)]
+            std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        }
         command
             .arg("server")
+            .args(launch.flags)
             .args(admin_port.map(|port| format!("-Dzookeeper.admin.serverPort={port}")))
-            .arg(layout.config(id))
-            .env(EXIT_WITH_PARENT, "1")
+            .arg(launch.config)
             .stdout(log.try_clone()?)
             .stderr(log);
         shutdown::make_stoppable(&mut command);
-        let process = Some(command.spawn()?);
-        Ok(Member { id, port, admin_port, is_https, tls_dir, command, process })
+        Ok(Member { id, port, admin_port, is_https, tls_dir, command, process: None })
     }
 
     pub(super) fn id(&self) -> u16 {
         self.id
     }
 
-    fn address(&self) -> String {
+    pub(super) fn address(&self) -> String {
         format!("127.0.0.1:{}", self.port)
     }
 
-    pub(super) fn console_url(&self) -> Option<String> {
+    pub(super) fn admin_url(&self) -> Option<String> {
         let scheme = if self.is_https { "https" } else { "http" };
-        self.admin_port.map(|port| format!("{scheme}://127.0.0.1:{port}/console/"))
+        self.admin_port.map(|port| format!("{scheme}://127.0.0.1:{port}"))
     }
 
     /// False if it is already running.
@@ -109,6 +146,11 @@ impl Member {
         {
             logging::print_error(&format!("cannot wait for server {}: {error}", self.id));
         }
+    }
+
+    /// Whether it was started and not stopped since. It may have exited by itself.
+    pub(super) fn was_started(&self) -> bool {
+        self.process.is_some()
     }
 
     fn is_running(&mut self) -> bool {

@@ -6,7 +6,9 @@ mod config_file;
 mod console;
 mod layout;
 mod member;
+mod temporary;
 
+use std::ffi::OsString;
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -18,6 +20,7 @@ use clap::Args;
 use console::Console;
 use layout::Layout;
 use member::{Member, connect_string, tls_dir};
+pub use temporary::{Shape, Temporary};
 
 /// How often the status table is refreshed.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
@@ -36,6 +39,7 @@ Examples:
   oxkeeper ensemble                          three servers on ports 2181 to 2183
   oxkeeper ensemble --servers 5 --observers 1
   oxkeeper ensemble --tls --dir secure       with certificates, and TLS on all ports
+  oxkeeper ensemble --temp -- pytest         on free ports, for as long as the tests run
 
 While it runs, type kill 2 and watch the others elect a leader, then start 2.
 Edits of DIR/zooN.cfg and changes of members are kept. Another --servers or --observers than at
@@ -52,28 +56,46 @@ pub struct Ensemble {
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u16).range(0..=99))]
     pub(super) observers: u16,
     /// Directory for configurations, data and logs
-    #[arg(long, default_value = "./oxkeeper-ensemble", value_name = "DIR")]
+    #[arg(
+        long,
+        default_value = "./oxkeeper-ensemble",
+        value_name = "DIR",
+        conflicts_with = "temp"
+    )]
     pub(super) dir: PathBuf,
     /// Client port of server 1; the others use the next ports
-    #[arg(long, default_value_t = 2181, value_name = "PORT")]
+    #[arg(long, default_value_t = 2181, value_name = "PORT", conflicts_with = "temp")]
     pub(super) client_port: u16,
     /// Quorum port of server 1; the others use the next ports
-    #[arg(long, default_value_t = 2888, value_name = "PORT")]
+    #[arg(long, default_value_t = 2888, value_name = "PORT", conflicts_with = "temp")]
     pub(super) quorum_port: u16,
     /// Election port of server 1; the others use the next ports
-    #[arg(long, default_value_t = 3888, value_name = "PORT")]
+    #[arg(long, default_value_t = 3888, value_name = "PORT", conflicts_with = "temp")]
     pub(super) election_port: u16,
     /// Admin port of server 1, with its console; the others use the next ports. With 0, or if one
     /// is taken, a free port is chosen
-    #[arg(long, default_value_t = 8080, value_name = "PORT")]
+    #[arg(long, default_value_t = 8080, value_name = "PORT", conflicts_with = "temp")]
     pub(super) admin_port: u16,
     /// Create certificates in DIR/tls, and require TLS on all ports. Later starts keep it
     #[arg(long)]
     pub(super) tls: bool,
+    #[command(flatten)]
+    temporary: Temporary,
+    /// With --temp: a property of the servers, such as -Djute.maxbuffer=4194304
+    #[arg(short = 'D', requires = "temp", value_name = "NAME=VALUE")]
+    properties: Vec<String>,
+    /// With --temp: the command to run, and its arguments
+    #[arg(last = true, requires = "temp")]
+    command: Vec<OsString>,
 }
 
 impl Ensemble {
     pub fn run(&self) -> ExitCode {
+        if self.temporary.temp {
+            let Ensemble { servers: voters, observers, tls, .. } = *self;
+            let (properties, command) = (&self.properties, &self.command);
+            return self.temporary.run(&Shape { voters, observers, tls, properties, command });
+        }
         let code = match logging::init().and_then(|_| self.run_servers()) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => {
@@ -93,7 +115,8 @@ impl Ensemble {
         if let Err(error) = changes::adjust(self, &layout, &mut members) {
             logging::print_error(&format!("cannot change the number of servers: {error}"));
         }
-        let consoles: Vec<_> = members.iter().filter_map(Member::console_url).collect();
+        let urls = members.iter().filter_map(Member::admin_url);
+        let consoles = Vec::from_iter(urls.map(|url| url + "/console/"));
         let tls = tls_dir(&members).map(|dir| format!(" --tls-dir {}", dir.display()));
         let tls = tls.unwrap_or_default();
         logging::print(&format!(

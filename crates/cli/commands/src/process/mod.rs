@@ -14,7 +14,7 @@ mod unix;
 mod windows;
 
 use std::convert::Infallible;
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::io::{self, ErrorKind, Seek, Write};
 use std::process::Stdio;
@@ -61,6 +61,12 @@ impl SupervisionArgs {
 pub(crate) struct Policy {
     background: Background,
     kill_after: Option<Duration>,
+}
+
+impl Policy {
+    pub fn of(background: Background) -> Self {
+        Policy { background, kill_after: None }
+    }
 }
 
 /// What becomes of the descendants of a command that exits by itself.
@@ -128,6 +134,13 @@ fn spawn_failure(program: &OsStr, error: &io::Error) -> Failure {
         _ => exit_code::CANNOT_EXECUTE,
     };
     Failure::new(format!("cannot run {}: {error}", program.display())).with_exit_code(code)
+}
+
+impl Supervisor {
+    /// As [`Self::start_with`], for a command that inherits the variables of this process.
+    pub fn start(command: &[OsString]) -> Result<Self, Failure> {
+        Self::start_with(command, |_| ())
+    }
 }
 
 impl Child {

@@ -173,7 +173,10 @@ pub(crate) struct Supervisor {
 impl Supervisor {
     /// `command` must not be empty. It inherits the signals that are ignored now, so this comes
     /// before [`Signals::register`].
-    pub fn start(command: &[OsString]) -> Result<Self, Failure> {
+    pub fn start_with(
+        command: &[OsString],
+        set_variables: impl FnOnce(&mut Command),
+    ) -> Result<Self, Failure> {
         let inherited = if has_no_children() { Vec::new() } else { descendants::list(&[]) };
         let strangers = inherited.iter().map(|process| process.id).collect();
         // If the supervisor is killed, the command's processes come here.
@@ -181,7 +184,7 @@ impl Supervisor {
         let start = || {
             let (socket, theirs) = UnixStream::pair()?;
             let mut supervisor = Command::new(std::env::current_exe()?);
-            supervisor.arg0("supervisor").arg(SUPERVISE).args(command);
+            set_variables(supervisor.arg0("supervisor").arg(SUPERVISE).args(command));
             let process = supervisor.stdin(OwnedFd::from(theirs)).process_group(0).spawn()?;
             protocol::send_fd(&socket, io::stdin().as_fd())?;
             Ok(Supervisor { socket, process, program: command[0].clone(), strangers })

@@ -73,9 +73,12 @@ pub(crate) struct Supervisor(Command);
 
 impl Supervisor {
     /// `command` must not be empty.
-    pub fn start(command: &[OsString]) -> Result<Self, Failure> {
+    pub fn start_with(
+        command: &[OsString],
+        set_variables: impl FnOnce(&mut Command),
+    ) -> Result<Self, Failure> {
         let mut prepared = Command::new(&command[0]);
-        prepared.args(&command[1..]);
+        set_variables(prepared.args(&command[1..]));
         Ok(Supervisor(prepared))
     }
 

@@ -1,11 +1,14 @@
 //! Stops a serving process by signals.
 
 use std::io;
+use std::os::unix::process::parent_id;
 use std::process::{Child, Command, Stdio};
 
-use rustix::process::{Pid, Signal as Number, kill_process};
+use rustix::process::{Pid, Signal as Number, getpid, kill_process};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tracing::info;
+
+use super::EXIT_WITH_PARENT;
 
 /// The signals that stop this process.
 pub(crate) struct StopSignals {
@@ -62,27 +65,32 @@ fn is_hangup_ignored() -> bool {
 /// Stops this process when its parent exits.
 #[cfg(target_os = "linux")]
 pub fn exit_with_parent() -> io::Result<()> {
-    Ok(rustix::process::set_parent_process_death_signal(Some(Number::TERM))?)
+    rustix::process::set_parent_process_death_signal(Some(Number::TERM))?;
+    stop_if_orphaned()
 }
 
 /// Without a parent-death signal, a thread watches for the process to be reparented.
 #[cfg(not(target_os = "linux"))]
 pub fn exit_with_parent() -> io::Result<()> {
-    use rustix::process::{getpid, getppid};
-
-    let parent = getppid();
-    let watch = move || {
-        while getppid() == parent {
+    let watch = || {
+        while stop_if_orphaned().is_ok() {
             std::thread::sleep(std::time::Duration::from_millis(200));
         }
-        kill_process(getpid(), Number::TERM)
     };
     std::thread::Builder::new().name("parent watch".to_owned()).spawn(watch).map(drop)
 }
 
-/// Prepares a process that [`request_stop`] can reach.
+/// The variable names the parent, which may have exited before this process could look at it.
+fn stop_if_orphaned() -> io::Result<()> {
+    if std::env::var(EXIT_WITH_PARENT).is_ok_and(|parent| parent != parent_id().to_string()) {
+        kill_process(getpid(), Number::TERM)?;
+    }
+    Ok(())
+}
+
+/// Prepares a server that [`request_stop`] can reach, and that exits with this process.
 pub(crate) fn make_stoppable(command: &mut Command) {
-    command.stdin(Stdio::null());
+    command.stdin(Stdio::null()).env(EXIT_WITH_PARENT, std::process::id().to_string());
 }
 
 pub(crate) fn request_stop(process: &mut Child) {

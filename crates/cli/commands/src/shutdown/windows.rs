@@ -57,9 +57,9 @@ pub fn exit_with_parent() -> io::Result<()> {
     Ok(())
 }
 
-/// Prepares a process that [`request_stop`] can reach, if it calls [`exit_with_parent`].
+/// Prepares a server that [`request_stop`] can reach, and that exits with this process.
 pub(crate) fn make_stoppable(command: &mut Command) {
-    command.stdin(Stdio::piped());
+    command.stdin(Stdio::piped()).env(super::EXIT_WITH_PARENT, std::process::id().to_string());
 }
 
 pub(crate) fn request_stop(process: &mut Child) {

@@ -1,0 +1,121 @@
+//! `--temp`: servers on free ports for an application's tests, which leave nothing behind.
+//!
+//! Each server is a child process, so that a test can kill it and start it again on the same port.
+
+mod control;
+mod folder;
+mod servers;
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use command_line::{Failure, Outcome, Output, exit_code, znode_path};
+
+use self::servers::Servers;
+use crate::process::{Background, Exit, Policy, Signals, Supervisor, exit_as_interrupted};
+
+/// The options of `--temp`.
+#[derive(Debug, clap::Args)]
+#[command(next_help_heading = "For tests")]
+pub struct Temporary {
+    /// Use free ports and a directory that is removed. With a command, run it with OXKEEPER_SERVERS
+    /// set; without one, print a JSON line and run until standard input closes
+    #[arg(long)]
+    pub temp: bool,
+    /// With --temp: first load this file of `oxkeeper export`
+    #[arg(long, requires = "temp", value_name = "FILE")]
+    import: Option<PathBuf>,
+    /// Where --import puts the top of the export [default: /]
+    #[arg(long, requires = "import", value_name = "PATH", value_parser = znode_path)]
+    import_at: Option<String>,
+    /// With --temp: a line of zoo.cfg, such as tickTime=200; may be repeated
+    #[arg(long, requires = "temp", value_name = "KEY=VALUE", value_parser = setting)]
+    setting: Vec<(String, String)>,
+}
+
+/// What a temporary ensemble consists of, and what runs beside it.
+#[derive(Debug)]
+pub struct Shape<'a> {
+    /// Zero for a standalone server.
+    pub voters: u16,
+    pub observers: u16,
+    pub tls: bool,
+    /// The texts behind `-D`.
+    pub properties: &'a [String],
+    pub command: &'a [OsString],
+}
+
+impl Temporary {
+    pub fn run(&self, shape: &Shape<'_>) -> ExitCode {
+        let name = if shape.voters == 0 { "server" } else { "ensemble" };
+        let has_command = !shape.command.is_empty();
+        let own_failure = if has_command { exit_code::WRAPPER_FAILURE } else { exit_code::FAILURE };
+        crate::execute(name, false, own_failure, async |output| {
+            let servers = Servers::prepare(shape, &self.setting)?;
+            if has_command {
+                self.run_command(servers, shape.command, output).await
+            } else {
+                self.run_until_input_ends(servers).await
+            }
+        })
+    }
+
+    async fn run_command(
+        &self,
+        mut servers: Servers,
+        command: &[OsString],
+        output: Output,
+    ) -> Outcome {
+        let supervisor = Supervisor::start_with(command, |command| servers.address(command))?;
+        let mut signals = Signals::register()?;
+        tokio::select! {
+            biased;
+            signal = signals.termination() => return Ok(signal.exit_code()),
+            started = self.start(&mut servers) => started?,
+        }
+        signals.discard_ignored();
+        // Build tools leave daemons behind on purpose.
+        let mut child = supervisor.spawn(None, Policy::of(Background::Leave), output)?;
+        let Exit { code, was_interrupted, .. } = loop {
+            tokio::select! {
+                exit = child.wait() => break exit?,
+                signal = signals.next() => child.forward(signal),
+            }
+        };
+        drop(servers);
+        if was_interrupted {
+            exit_as_interrupted();
+        }
+        Ok(code)
+    }
+
+    async fn run_until_input_ends(&self, mut servers: Servers) -> Outcome {
+        let mut signals = Signals::register_termination()?;
+        let serve = async {
+            self.start(&mut servers).await?;
+            control::serve(&mut servers).await
+        };
+        tokio::select! {
+            biased;
+            _ = signals.termination() => Ok(0),
+            served = serve => served.map(|()| 0),
+        }
+    }
+
+    async fn start(&self, servers: &mut Servers) -> Result<(), Failure> {
+        servers.start().await?;
+        match &self.import {
+            Some(file) => servers.import(self.import_at.as_deref().unwrap_or("/"), file).await,
+            None => Ok(()),
+        }
+    }
+}
+
+fn setting(text: &str) -> Result<(String, String), &'static str> {
+    let (key, value) = text.split_once('=').ok_or("expected KEY=VALUE, such as tickTime=200")?;
+    if servers::is_own_setting(key.trim()) {
+        return Err("a temporary server chooses its own ports and directories");
+    }
+    Ok((key.trim().to_owned(), value.trim().to_owned()))
+}
