@@ -94,6 +94,6 @@ pub use sasl::KerberosLogin;
 pub use watcher::Watcher;
 
 /// Compiles the examples in the manual.
-#[cfg(all(doctest, feature = "sasl"))]
+#[cfg(all(doctest, feature = "tls"))]
 #[doc = include_str!("../../../docs/reference/rust-client.md")]
 struct ManualExamples;

@@ -7,5 +7,6 @@ mod linearizable;
 mod real_server;
 #[cfg(all(feature = "sasl", feature = "tls"))]
 mod sasl;
+mod service;
 #[cfg(feature = "tls")]
 mod tls;

@@ -21,3 +21,4 @@ mod settings;
 mod starved;
 mod stop;
 mod systemd;
+mod temporary;

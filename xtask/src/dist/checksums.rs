@@ -10,8 +10,8 @@ use super::{VERSION, done};
 
 const FILE: &str = "SHA256SUMS";
 /// What follows the version in an artifact's name. A prerelease's `-rc.1` is not among them.
-const KINDS: [&str; 5] = ["-bin", "-image-", "-1.", "_", ".tgz"];
-const ENDINGS: [&str; 6] = [".tar.gz", ".cdx.json", ".tar", ".rpm", ".deb", ".tgz"];
+const KINDS: [&str; 6] = ["-bin", "-image-", "-py3-", "-1.", "_", ".tgz"];
+const ENDINGS: [&str; 7] = [".tar.gz", ".cdx.json", ".tar", ".rpm", ".deb", ".tgz", ".whl"];
 
 /// Writes the file from scratch, and returns its path.
 pub fn write(out: &Path) -> Result<PathBuf> {

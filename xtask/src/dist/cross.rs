@@ -4,7 +4,6 @@
 //! versions of every glibc.
 
 use std::env;
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -13,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use testkit::process::{four_letter_word, free_port, loopback};
 
-use super::{done, rustc};
+use super::{done, python_tools, rustc};
 
 /// The oldest glibc that the distributed program runs on, that of RHEL 7.
 const GLIBC: [u32; 2] = [2, 17];
@@ -53,20 +52,7 @@ pub fn add_target(target: &str) -> Result<()> {
 /// `cargo-zigbuild`, after installing it and Zig if they are missing.
 fn zigbuild(target: &str) -> Result<Command> {
     add_target(target)?;
-    let tools = target_dir().join("tools");
-    let (bin, stamp) = (tools.join("bin"), tools.join(TOOLS.join(",")));
-    if !stamp.exists() {
-        let mut venv = Command::new("python3");
-        done(
-            venv.args(["-m", "venv", "--clear"]).arg(&tools),
-            "python3 -m venv (of python3-venv)",
-        )?;
-        done(
-            Command::new(bin.join("pip")).args(["install", "--quiet"]).args(TOOLS),
-            "pip install",
-        )?;
-        File::create(&stamp).with_context(|| format!("cannot create {}", stamp.display()))?;
-    }
+    let bin = python_tools(&target_dir().join("tools"), &TOOLS)?;
     let mut command = Command::new(bin.join("cargo-zigbuild"));
     command.env("CARGO_ZIGBUILD_PYTHON_PATH", bin.join("python3"));
     command.env("CARGO_TARGET_DIR", target_dir());

@@ -1,5 +1,5 @@
 //! `cargo xtask dist`: what operators install. Every target gets an archive laid out like Apache's
-//! and an SBOM, Linux also packages, and this machine's processor also an image and the chart.
+//! with an SBOM and a Python wheel, Linux also packages, and this machine's processor also an image and the chart.
 
 mod chart;
 mod check;
@@ -14,6 +14,7 @@ mod notices;
 mod optional;
 mod rpm;
 mod sbom;
+mod wheel;
 mod wine;
 
 use std::fs;
@@ -102,7 +103,7 @@ const WINDOWS: System = System {
     strip: "x86_64-w64-mingw32-strip",
 };
 
-/// Makes the distribution: archive, packages, container image, chart, SBOM and checksums.
+/// Makes the distribution: archive, packages, wheel, container image, chart, SBOM and checksums.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// Make it for another processor or for Windows; `interop/setup.sh cross` installs the tools.
@@ -158,11 +159,15 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     pack(&out, &name, &archive)?;
     let sbom = out.join(format!("{name}.cdx.json"));
     sbom::write(&root, &dependencies, &system.triple(), &sbom)?;
-    for made in [&program, &archive, &sbom] {
+    let wheel = wheel::pack(&root, &folder, &out, system)?;
+    for made in [&program, &archive, &sbom, &wheel] {
         print_size(made)?;
     }
     if args.check {
         check_archive(system, &archive, &name, &program)?;
+    }
+    if args.check && system.target.is_none() {
+        wheel::check(&root, &wheel)?;
     }
     if !system.is_windows() {
         make_packages(args, system, &folder, &out)?;
@@ -344,6 +349,23 @@ fn pack(out: &Path, name: &str, archive: &Path) -> Result<()> {
     command.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-czf"]);
     command.arg(archive).arg("-C").arg(out).arg(name);
     done(&mut command, "tar")
+}
+
+/// Installs these Python packages into an environment of their own, once. Returns its `bin`.
+fn python_tools(folder: &Path, packages: &[&str]) -> Result<PathBuf> {
+    let (bin, stamp) = (folder.join("bin"), folder.join(packages.join(",")));
+    if !stamp.exists() {
+        let mut venv = Command::new("python3");
+        done(
+            venv.args(["-m", "venv", "--clear"]).arg(folder),
+            "python3 -m venv (of python3-venv)",
+        )?;
+        let mut pip = Command::new(bin.join("pip"));
+        pip.args(["install", "--quiet", "--disable-pip-version-check"]).args(packages);
+        done(&mut pip, "pip install")?;
+        fs::write(&stamp, "").with_context(|| format!("cannot create {}", stamp.display()))?;
+    }
+    Ok(bin)
 }
 
 /// Runs a command and fails unless it succeeds.

@@ -109,6 +109,7 @@ const TESTS: &[Step] = &[
     servers("dashboard and alert rules", "interop/monitoring/run.sh"),
     servers("ClickHouse", "interop/clickhouse/run.sh"),
     servers("web console", "interop/console/run.sh"),
+    servers("the guide's applications", "interop/examples/run.py"),
     servers("C client", "interop/ccli/run.sh ox"),
     servers("Kerberos", "interop/kerberos/run.sh ox --quiet"),
     // Three servers run all of these tests, too.

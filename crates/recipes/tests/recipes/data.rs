@@ -2,8 +2,8 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use oxkeeper_client::Client;
-use oxkeeper_recipes::{Barrier, Counter, Error, IdGenerator, Queue};
+use oxkeeper_client::{Client, Op};
+use oxkeeper_recipes::{Barrier, Change, Counter, Error, IdGenerator, Queue, TreeCache};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -78,4 +78,34 @@ async fn a_barrier_blocks_until_it_is_removed() {
     assert!(timeout(Duration::from_millis(200), &mut wait).await.is_err());
     barrier.remove().await.unwrap();
     soon(wait).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_cache_says_what_has_changed() {
+    let server = server();
+    let client = connect(&server).await;
+    for path in ["/c", "/c/kept", "/c/replaced", "/c/written"] {
+        client.create(path, "").await.unwrap();
+    }
+    let mut cache = TreeCache::start(&client, "/c").await.unwrap();
+    let mut changes = async || {
+        let text = |change| match change {
+            Change::Created { path, .. } => format!("+{path}"),
+            Change::Updated { path, old, node } => {
+                format!("~{path} {} {}", old.data.len(), node.data.len())
+            }
+            Change::Deleted { path, .. } => format!("-{path}"),
+        };
+        Vec::from_iter(soon(cache.changes()).await.unwrap().into_iter().map(text))
+    };
+    assert_eq!(changes().await, ["+/c", "+/c/kept", "+/c/replaced", "+/c/written"]);
+    let writes = [
+        Op::Set { path: "/c/written", data: b"new", version: None },
+        Op::Delete { path: "/c/replaced", version: None },
+        Op::Create { path: "/c/replaced", node: "".into() },
+    ];
+    client.multi(&writes).await.unwrap();
+    assert_eq!(changes().await, ["-/c/replaced", "+/c/replaced", "~/c/written 0 3"]);
+    client.delete_recursive("/c/kept").await.unwrap();
+    assert_eq!(changes().await, ["-/c/kept"]);
 }

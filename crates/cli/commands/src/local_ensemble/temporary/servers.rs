@@ -7,6 +7,7 @@ use std::{env, fs, io, thread};
 
 use command_line::{Failure, Settings, Target};
 use diagnosis::edit::Change;
+use futures_util::future::try_join_all;
 use net::ReservedPort;
 use ops::admin_port::{AdminClient, Method};
 use serde_json::{Value, json};
@@ -255,6 +256,7 @@ impl Servers {
     /// Closes the connections of all clients. Their sessions stay valid.
     pub async fn disconnect_clients(&mut self) -> Result<(), Failure> {
         let tls_dir = tls_dir(&self.members).map(Path::to_owned);
+        let mut admins = Vec::new();
         for member in &mut self.members {
             // A server without a leader refuses the command.
             if ["down", "looking"].contains(&member.status().role.as_str()) {
@@ -265,11 +267,15 @@ impl Servers {
                 tls_dir: tls_dir.clone(),
                 ..Settings::default()
             };
-            let admin = Target::of(settings)?.admin().await?;
+            admins.push(Target::of(settings)?.admin().await?);
+        }
+        // All at once, so that a client is not closed again at the server that it fails over to.
+        let shed = async |admin: &AdminClient| {
             let url = &admin.urls()[0];
             let request = admin.request(Method::POST, url, "/commands/shed_connections");
-            AdminClient::send(url, request.body(r#"{"percentage": 100}"#)).await?;
-        }
+            AdminClient::send(url, request.body(r#"{"percentage": 100}"#)).await
+        };
+        try_join_all(admins.iter().map(shed)).await?;
         Ok(())
     }
 
