@@ -25,6 +25,13 @@ import peers  # noqa: E402
 TIMEOUT_S = 90
 PAGES = ["docs/guide/connect.md", "docs/guide/tests.md"]
 SHOWN_FILE = re.compile(r"<!-- file: (\S+) -->\n```\w+\n(.*?)```", re.DOTALL)
+PROTECT_WORKERS = """
+oxkeeper create /workers
+printf %s other-secret | oxkeeper access init admin --password-stdin
+oxkeeper role grant app --path /workers --permissions cdrw
+printf %s secret | oxkeeper user add app --role app --password-stdin
+oxkeeper access enable --yes
+"""
 
 
 def check_pages() -> None:
@@ -86,7 +93,7 @@ def try_worker(command: list[object], uses_tls: bool) -> None:
         if uses_tls:
             env["OXKEEPER_TLS_DIR"] = ready["tls_dir"]
             run("sh", "-c", "cat tls.key tls.crt > client.pem", cwd=ready["tls_dir"])
-        run("oxkeeper", "--auth", "digest:app:secret", "create", "/workers", "--acl", "auth::cdrwa", env=env)
+        run("sh", "-ec", PROTECT_WORKERS, env=env)
 
         def registered_session() -> str | None:
             listed = run("oxkeeper", "session", "list", "--user", "app", "--json", env=env)

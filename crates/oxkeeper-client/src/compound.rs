@@ -13,7 +13,7 @@ const DELETE_ROUNDS: usize = 10;
 impl Client {
     /// Replaces a node's data by what `change` makes of it, and returns the new stat. If another
     /// client writes in between, it reads again and calls `change` again. With `None` from `change`,
-    /// nothing is written.
+    /// nothing is written. Unlike a single request, it begins only when it is awaited.
     ///
     /// ```no_run
     /// # async fn example(client: oxkeeper_client::Client) -> Result<(), oxkeeper_client::Error> {
@@ -42,6 +42,7 @@ impl Client {
 
     /// Deletes a node with all its descendants, and returns how many nodes it has deleted: 0 if the
     /// node is missing. It is no transaction. After an error a part is gone, and it can be repeated.
+    /// Unlike a single request, it begins only when it is awaited.
     ///
     /// # Errors
     /// BADARGUMENTS for `/`, NOTEMPTY if other clients keep creating nodes in the subtree, and as

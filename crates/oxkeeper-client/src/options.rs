@@ -89,7 +89,8 @@ impl Options {
     /// Logs in with a password, as a user of `oxkeeper user` or of a `digest` ACL. The password is sent
     /// as it is, so use TLS outside of a trusted network.
     ///
-    /// A wrong password does not fail the connection: protected nodes then answer NOAUTH.
+    /// While access control is enabled, a user's wrong password ends the client in
+    /// [`State::AuthFailed`](crate::State::AuthFailed). Otherwise protected nodes answer NOAUTH.
     #[must_use]
     pub fn digest_login(mut self, user: &str, password: &str) -> Self {
         self.digest = Some(Digest(format!("{user}:{password}")));

@@ -75,13 +75,28 @@ fn the_callers_variables_reach_neither_the_server_nor_another_ensemble() {
 fn an_export_and_settings_are_in_place_before_the_command() {
     let (dir, files) = (TempDir::new().unwrap(), TempDir::new().unwrap());
     let file = files.path().join("app.jsonl").display().to_string();
-    let script = format!("$OX create -p /app/db v1; $OX export /app {file}");
+    let script = format!(
+        "export OXKEEPER_AUTH=digest:app:secret; $OX create /app --acl auth::cdrwa; \
+         $OX create /app/db v1; $OX export /app {file}"
+    );
     assert!(run_script(dir.path(), &["server", "--temp"], &script).status.success());
     let options =
         ["server", "--import", &file, "--import-at=/x", "--setting=tickTime=300", "--temp"];
     let output = run_script(dir.path(), &options, "$OX get /x/db; $OX 4lw conf");
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(said.starts_with("v1") && said.contains("tickTime=300\n"), "{output:?}");
+    let output = run_script(dir.path(), &options, "$OX ls /x");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("NoAuth for /x"), "{output:?}");
+}
+
+#[test]
+fn a_setting_without_effect_is_reported_and_leaves_the_default() {
+    let dir = TempDir::new().unwrap();
+    for option in ["--setting=ticktime=300", "-Dzookeeper.tickTime=300"] {
+        let output = run_script(dir.path(), &["server", "--temp", option], "$OX 4lw conf");
+        assert!(String::from_utf8_lossy(&output.stdout).contains("tickTime=2000\n"), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stderr).contains("no effect"), "{output:?}");
+    }
 }
 
 #[test]

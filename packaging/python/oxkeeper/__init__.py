@@ -74,7 +74,10 @@ class Servers:
         self.run("session", "close", "--yes", str(session_id))
 
     def drop_connections(self) -> None:
-        """Closes the connections of all clients. Their sessions stay valid."""
+        """Closes the connections of all clients. Their sessions stay valid.
+
+        With clients on several servers, one that fails over may be closed a second time.
+        """
         self._ask("disconnect")
 
     def kill(self, server: int = 1) -> None:
@@ -107,6 +110,7 @@ class Servers:
         """Runs a command of `oxkeeper` against these servers, and returns its output."""
         # The caller's variables may name another ensemble, or a login for it.
         variables = {name: value for name, value in os.environ.items() if not name.startswith("OXKEEPER_")}
+        variables.pop("CLIENT_JVMFLAGS", None)
         variables["OXKEEPER_SERVERS"] = self.address
         if self.tls_dir:
             variables["OXKEEPER_TLS_DIR"] = self.tls_dir

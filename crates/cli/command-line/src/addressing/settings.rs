@@ -72,7 +72,7 @@ pub(super) fn variable(name: &str) -> Result<Option<String>, Failure> {
 
 impl Settings {
     /// The variables that name an ensemble, or a login for it.
-    pub const VARIABLES: [&str; 10] = [
+    pub const VARIABLES: [&str; 11] = [
         "OXKEEPER_SERVERS",
         "OXKEEPER_ADMIN",
         "OXKEEPER_CONTEXT",
@@ -83,6 +83,7 @@ impl Settings {
         "OXKEEPER_CERT",
         "OXKEEPER_KEY",
         "OXKEEPER_TLS",
+        "CLIENT_JVMFLAGS",
     ];
 
     pub(super) fn from_variables() -> Result<Self, Failure> {

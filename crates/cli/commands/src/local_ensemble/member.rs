@@ -180,6 +180,12 @@ impl Member {
         }
     }
 
+    /// Whether it serves, and has a connection besides the one that asks.
+    pub(super) fn has_clients(&self) -> bool {
+        let count = |answer: String| net::Srvr(&answer).number::<usize>("Connections:");
+        self.ask_srvr().and_then(count).is_some_and(|count| count > 1)
+    }
+
     fn ask_srvr(&self) -> Option<String> {
         let tls = match &self.tls_dir {
             Some(dir) => {

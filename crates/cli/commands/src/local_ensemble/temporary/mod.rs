@@ -4,6 +4,7 @@
 
 mod control;
 mod folder;
+mod import;
 mod servers;
 
 use std::ffi::OsString;
@@ -19,12 +20,13 @@ use crate::process::{Background, Exit, Policy, Signals, Supervisor, exit_as_inte
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "For tests")]
 pub struct Temporary {
-    /// Use free ports and a directory that is removed. With a command, run it with OXKEEPER_SERVERS
-    /// set; without one, print a JSON line and run until standard input closes
+    /// Use free ports and a directory that is removed. With `-- COMMAND`, run it with
+    /// OXKEEPER_SERVERS set; otherwise print a JSON line and run until standard input closes. It also
+    /// takes --tls and -D
     #[arg(long)]
     pub temp: bool,
     /// With --temp: first load this file of `oxkeeper export`
-    #[arg(long, requires = "temp", value_name = "FILE")]
+    #[arg(long, requires = "temp", value_name = "FILE", value_parser = export_file)]
     import: Option<PathBuf>,
     /// Where --import puts the top of the export [default: /]
     #[arg(long, requires = "import", value_name = "PATH", value_parser = znode_path)]
@@ -54,9 +56,9 @@ impl Temporary {
         crate::execute(name, false, own_failure, async |output| {
             let servers = Servers::prepare(shape, &self.setting)?;
             if has_command {
-                self.run_command(servers, shape.command, output).await
+                self.run_command(servers, shape, output).await
             } else {
-                self.run_until_input_ends(servers).await
+                self.run_until_input_ends(servers, shape, output).await
             }
         })
     }
@@ -64,15 +66,15 @@ impl Temporary {
     async fn run_command(
         &self,
         mut servers: Servers,
-        command: &[OsString],
+        shape: &Shape<'_>,
         output: Output,
     ) -> Outcome {
-        let supervisor = Supervisor::start_with(command, |command| servers.address(command))?;
+        let supervisor = Supervisor::start_with(shape.command, |command| servers.address(command))?;
         let mut signals = Signals::register()?;
         tokio::select! {
             biased;
             signal = signals.termination() => return Ok(signal.exit_code()),
-            started = self.start(&mut servers) => started?,
+            started = self.start(&mut servers, shape, output) => started?,
         }
         signals.discard_ignored();
         // Build tools leave daemons behind on purpose.
@@ -90,10 +92,15 @@ impl Temporary {
         Ok(code)
     }
 
-    async fn run_until_input_ends(&self, mut servers: Servers) -> Outcome {
+    async fn run_until_input_ends(
+        &self,
+        mut servers: Servers,
+        shape: &Shape<'_>,
+        output: Output,
+    ) -> Outcome {
         let mut signals = Signals::register_termination()?;
         let serve = async {
-            self.start(&mut servers).await?;
+            self.start(&mut servers, shape, output).await?;
             control::serve(&mut servers).await
         };
         tokio::select! {
@@ -103,12 +110,27 @@ impl Temporary {
         }
     }
 
-    async fn start(&self, servers: &mut Servers) -> Result<(), Failure> {
+    async fn start(
+        &self,
+        servers: &mut Servers,
+        shape: &Shape<'_>,
+        output: Output,
+    ) -> Result<(), Failure> {
+        let config = servers.load_config(shape.properties)?;
+        // The servers' logs have them too, but nobody reads those before they are removed.
+        config.warnings().iter().for_each(|warning| output.note(warning));
+        let Some(file) = &self.import else { return servers.start().await };
+        let login = servers.add_super_user(&config)?;
         servers.start().await?;
-        match &self.import {
-            Some(file) => servers.import(self.import_at.as_deref().unwrap_or("/"), file).await,
-            None => Ok(()),
-        }
+        import::run(servers, &login, self.import_at.as_deref().unwrap_or("/"), file).await
+    }
+}
+
+fn export_file(text: &str) -> Result<PathBuf, &'static str> {
+    if text == "-" {
+        Err("standard input has another use here; name a file")
+    } else {
+        Ok(text.into())
     }
 }
 

@@ -1,11 +1,12 @@
 //! The processes, ports and files of temporary servers.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::{Duration, Instant};
 use std::{env, fs, io, thread};
 
 use command_line::{Failure, Settings, Target};
+use config::{Config, SystemProperties};
 use diagnosis::edit::Change;
 use futures_util::future::try_join_all;
 use net::ReservedPort;
@@ -109,7 +110,7 @@ impl Servers {
         settings: &[(String, String)],
     ) -> io::Result<Member> {
         let dir = self.folder.path();
-        let (config, data) = (dir.join(format!("zoo{id}.cfg")), dir.join(format!("data{id}")));
+        let (config, data) = (self.config(id), dir.join(format!("data{id}")));
         let own = &self.ports[usize::from(id) - 1];
         fs::create_dir(&data)?;
         let mut lines: Vec<Change> = DEFAULTS.map(|(key, value)| set(key, value)).into();
@@ -133,10 +134,11 @@ impl Servers {
             lines.extend([set(SETTING, server.display()), set(SUPER_USER.0, SUPER_USER.1)]);
         }
         // The file would override a property.
+        let names = shape.properties.iter().filter_map(|property| property.split('=').next());
+        let specs = Vec::from_iter(names.filter_map(config::keys::by_property));
         let is_given = |key: &str| {
-            let property = format!("zookeeper.{key}=");
             settings.iter().any(|(given, _)| given == key)
-                || shape.properties.iter().any(|given| given.starts_with(&property))
+                || specs.iter().any(|spec| spec.key == Some(key))
         };
         lines.retain(|(key, _)| is_own_setting(key) || !is_given(key));
         lines.extend(settings.iter().map(|(key, value)| set(key, value)));
@@ -159,6 +161,32 @@ impl Servers {
 
     fn certificates(&self) -> Certificates {
         Certificates(self.folder.path().join("tls"))
+    }
+
+    fn config(&self, id: u16) -> PathBuf {
+        self.folder.path().join(format!("zoo{id}.cfg"))
+    }
+
+    /// The configuration as the servers will load it.
+    pub fn load_config(&self, properties: &[String]) -> Result<Config, Failure> {
+        let flags = Vec::from_iter(properties.iter().map(|property| format!("-D{property}")));
+        let properties = SystemProperties::of_server(|_| None, &flags);
+        Config::from_file(self.config(1), &properties)
+            .map_err(|error| Failure::new(error.to_string()))
+    }
+
+    /// Gives the servers a super user with a random password, unless they have one. Returns
+    /// `user:password`.
+    pub fn add_super_user(&self, config: &Config) -> Result<String, Failure> {
+        let login =
+            format!("super:{}", admin_types::token::random_secret().map_err(plain_failure)?);
+        let line =
+            set("DigestAuthenticationProvider.superDigest", server::digest_id(config, &login));
+        for member in self.members.iter().filter(|_| config.auth.super_digest.is_none()) {
+            let file = ConfigFile::read(self.config(member.id()));
+            file.and_then(|file| file.change(vec![line.clone()])).map_err(plain_failure)?;
+        }
+        Ok(login)
     }
 
     fn log(&self, id: u16) -> PathBuf {
@@ -215,7 +243,7 @@ impl Servers {
             }
             let late = match has_quorum {
                 true if with_role(&["leader", "standalone"]).is_none() => Some(roles[0].0),
-                true => with_role(&["starting", "looking"]),
+                true => with_role(&["starting", "looking", "read-only"]),
                 false => with_role(&["starting"]),
             };
             match late {
@@ -239,29 +267,12 @@ impl Servers {
         Failure::new(format!("server {id} {what}: {cause}"))
     }
 
-    pub async fn import(&self, path: &str, file: &Path) -> Result<(), Failure> {
-        let mut command = Command::new(env::current_exe().map_err(plain_failure)?);
-        command.args(["import", "--overwrite", "--yes", "--", path]).arg(file);
-        self.address(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()));
-        let done = tokio::task::spawn_blocking(move || command.output()).await;
-        let done = done.map_err(io::Error::other).flatten().map_err(plain_failure)?;
-        if done.status.success() {
-            return Ok(());
-        }
-        let said = String::from_utf8_lossy(&done.stderr);
-        let cause = said.lines().last().unwrap_or_default().trim_start_matches("oxkeeper import: ");
-        Err(Failure::new(format!("--import has failed: {cause}")))
-    }
-
     /// Closes the connections of all clients. Their sessions stay valid.
-    pub async fn disconnect_clients(&mut self) -> Result<(), Failure> {
+    pub async fn disconnect_clients(&self) -> Result<(), Failure> {
         let tls_dir = tls_dir(&self.members).map(Path::to_owned);
         let mut admins = Vec::new();
-        for member in &mut self.members {
-            // A server without a leader refuses the command.
-            if ["down", "looking"].contains(&member.status().role.as_str()) {
-                continue;
-            }
+        // A client would be closed again if it failed over to a server that is yet to be asked.
+        for member in self.members.iter().filter(|member| member.has_clients()) {
             let settings = Settings {
                 admin: member.admin_url(),
                 tls_dir: tls_dir.clone(),
@@ -269,7 +280,6 @@ impl Servers {
             };
             admins.push(Target::of(settings)?.admin().await?);
         }
-        // All at once, so that a client is not closed again at the server that it fails over to.
         let shed = async |admin: &AdminClient| {
             let url = &admin.urls()[0];
             let request = admin.request(Method::POST, url, "/commands/shed_connections");
