@@ -5,9 +5,9 @@ use proto::ServerId;
 
 use super::Output;
 use super::machine::{Member, Role};
-use crate::Epoch;
 use crate::disk::DiskCommand;
 use crate::integrity::{EnsembleId, Integrity};
+use crate::{Epoch, Recovery};
 
 impl Member {
     /// The ensemble id that this server requires of others. A damaged server accepts any.
@@ -32,6 +32,20 @@ impl Member {
             .is_ok_and(|config| config.list().observers().all(|observer| has_none(observer.id)));
         let may_assign = observers_have_none && voters.into_iter().all(has_none);
         if may_assign { self.settings.new_ensemble_id } else { 0 }
+    }
+
+    /// A leader without an id, such as Java, may have restored data, which is of another ensemble. A
+    /// server that follows it that far no longer has the history that its id stands for.
+    pub(super) fn give_up_id_beyond_restore(&mut self, epoch: Epoch) {
+        let has_leader_without_id =
+            self.learner().is_some_and(|(learner, _)| learner.leaders_ensemble().is_none());
+        if has_leader_without_id
+            && Recovery::may_separate(self.current_epoch().0.into(), epoch)
+            && let Some(value) = EnsembleId::confirmed(self.recovered.ensemble)
+        {
+            let id = EnsembleId { value, is_confirmed: false };
+            self.outputs.push_back(Output::Disk(DiskCommand::PersistEnsembleId(id)));
+        }
     }
 
     /// Stores the id that the leader has announced: before the epoch, and confirmed after the

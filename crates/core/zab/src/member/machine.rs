@@ -490,10 +490,13 @@ impl Member {
 
     fn on_role_output(&mut self, now_ms: i64, output: Output, history: &dyn History) {
         match output {
-            Output::Leader(leader::Output::Disk(command @ DiskCommand::PersistCurrentEpoch(_)))
+            Output::Leader(leader::Output::Disk(
+                command @ DiskCommand::PersistCurrentEpoch(epoch),
+            ))
             | Output::Learner(learner::Output::Disk(
-                command @ DiskCommand::PersistCurrentEpoch(_),
+                command @ DiskCommand::PersistCurrentEpoch(epoch),
             )) => {
+                self.give_up_id_beyond_restore(epoch);
                 self.persist_ensemble_id(false);
                 self.outputs.push_back(Output::Disk(command));
             }

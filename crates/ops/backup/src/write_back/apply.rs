@@ -75,7 +75,9 @@ fn has_temporary_acl(plan: &Plan<'_>, index: usize) -> bool {
         Action::Create => {
             is_oversized(node) || (has_work_below && !acl::admits_children(&node.acl))
         }
-        Action::Overwrite { sets_acl, .. } => sets_acl && !node.acl.is_open(),
+        Action::Overwrite { sets_acl, hides_value, .. } => {
+            hides_value || (sets_acl && !node.acl.is_open())
+        }
         _ => false,
     }
 }
@@ -151,15 +153,20 @@ impl<'a> Writer<'a> {
                 self.pipeline.send(reply, 0, &[]).await?;
             }
         }
-        // No value may be written under another ACL than its own.
+        // No value may be written under another ACL than the planned one.
         self.pipeline.drain().await?;
-        for (_, node, action) in nodes() {
-            if let Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true } =
-                action
-            {
-                self.pipeline.send(set(self.client, node), node.data.len(), &[]).await?;
-                progress.add(1);
-            }
+        let sets_data = |action| {
+            matches!(
+                action,
+                Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true }
+            )
+        };
+        let due = || nodes().filter(|(_, _, action)| sets_data(*action));
+        let is_guarded = due().next().is_some() && subtree::are_guards_known(self.client).await?;
+        for (index, node, _) in due() {
+            let reply = set(self.client, node, is_guarded.then(|| plan.acl_guards[&index]));
+            self.pipeline.send(reply, node.data.len(), &[]).await?;
+            progress.add(1);
         }
         self.pipeline.drain().await
     }
@@ -188,7 +195,7 @@ impl<'a> Writer<'a> {
             if is_oversized(node) {
                 // If another client has created it meanwhile, its data must stay.
                 self.pipeline.drain().await?;
-                self.pipeline.send(set(self.client, node), bytes, &[]).await?;
+                self.pipeline.send(set(self.client, node, None), bytes, &[]).await?;
             }
             progress.add(1);
         }
@@ -260,14 +267,13 @@ impl<'a> Writer<'a> {
 
     fn first_acl(&self, index: usize) -> AclList {
         let own = &self.plan.subtree.nodes[index].acl;
-        let aversion = match self.plan.actions[index] {
-            Action::Overwrite { aversion, .. } => aversion.wrapping_add(1),
-            _ => 0,
-        };
-        if has_temporary_acl(self.plan, index) {
-            acl::temporary(own, &self.caller, aversion)
-        } else {
-            own.clone()
+        match self.plan.actions[index] {
+            _ if !has_temporary_acl(self.plan, index) => own.clone(),
+            Action::Overwrite { hides_value, aversion, .. } => {
+                let admitted = if hides_value { &AclList::empty() } else { own };
+                acl::temporary(admitted, &self.caller, aversion.wrapping_add(1))
+            }
+            _ => acl::temporary(own, &self.caller, 0),
         }
     }
 
@@ -303,10 +309,10 @@ async fn finish_acl(client: &Client, node: &Node) -> Result<(), Error> {
     }
 }
 
-fn set(client: &Client, node: &Node) -> Pending<Stat> {
+fn set(client: &Client, node: &Node, version: Option<i32>) -> Pending<Stat> {
     match node.data.bytes() {
-        Some(data) => client.set(&node.path, data, None),
-        None => client.set_null(&node.path, None),
+        Some(data) => client.set(&node.path, data, version),
+        None => client.set_null(&node.path, version),
     }
 }
 
@@ -396,14 +402,37 @@ mod tests {
     async fn an_overwrite_stops_at_an_acl_that_was_set_after_the_plan() {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
-        client.create("/a", "new").await.unwrap();
         let args = WriteOptions { overwrite: true, ..KEEPING };
+        for (path, acl) in [("/other-acl", AclList::read_only()), ("/same-acl", AclList::open())] {
+            client.create(path, "new").await.unwrap();
+            let subtree = subtree_of(Node { acl, ..Node::read_only(path, Data::new(b"old")) });
+            let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+            let theirs = client.set_acl(path, &AclList::open(), None).await.unwrap();
+            let refusal = apply(&client, &plan, 1, &Silent).await.unwrap_err();
+            assert_eq!(refusal.code(), ErrorCode::BadVersion);
+            assert_eq!(client.exists(path).await.unwrap(), Some(theirs));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_node_opens_only_once_it_has_its_old_value() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let stranger = Client::connect(&server.connect_string()).await.unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        client.add_auth("digest", b"owner:secret").await.unwrap();
+        let private = subtree::parse_acl(&["auth::cdrwa".to_owned()]).unwrap();
+        client.create("/a", NewNode::from("secret").acl(private)).await.unwrap();
         let subtree = subtree_of(Node::read_only("/a", Data::new(b"old")));
-        let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
-        let theirs = client.set_acl("/a", &AclList::open(), None).await.unwrap();
-        let refusal = apply(&client, &plan, 1, &Silent).await.unwrap_err();
-        assert_eq!(refusal.code(), ErrorCode::BadVersion);
-        assert_eq!(client.exists("/a").await.unwrap(), Some(theirs));
+        let overwriting = WriteOptions { overwrite: true, ..KEEPING };
+        let plan = |args| Plan::make(client.clone(), &subtree, args, 1, &Silent);
+        // The run fails between the first ACL and the value.
+        let mut interrupted = plan(&overwriting).await.unwrap();
+        interrupted.acl_guards.insert(0, i32::MAX);
+        apply(&client, &interrupted, 1, &Silent).await.unwrap_err();
+        apply(&client, &plan(&KEEPING).await.unwrap(), 1, &Silent).await.unwrap();
+        assert_eq!(stranger.get("/a").await.unwrap_err().code(), ErrorCode::NoAuth);
+        apply(&client, &plan(&overwriting).await.unwrap(), 1, &Silent).await.unwrap();
+        assert_eq!(stranger.get("/a").await.unwrap().0.bytes(), Some(&b"old"[..]));
     }
 
     #[tokio::test]

@@ -8,7 +8,7 @@ use ops::access::coverage::{self, Coverage};
 use ops::subtree::kind::{ToldKind, read_kind};
 use ops::subtree::path::is_within;
 use ops::{Fingerprint, counted, escape_controls, subtree};
-use proto::{AclList, Data, EphemeralType, Stat, path};
+use proto::{AclList, Data, EphemeralType, Stat, guard, path, perms};
 
 use super::refill::{is_mere_parent, is_unwritten};
 use super::{Node, Subtree, WriteOptions, acl, join};
@@ -28,6 +28,8 @@ pub(super) enum Action {
     Overwrite {
         sets_data: bool,
         sets_acl: bool,
+        /// Its old ACL admits readers who must not see its present value.
+        hides_value: bool,
         aversion: i32,
     },
     Same,
@@ -57,6 +59,8 @@ pub struct Plan<'a> {
     containers: Vec<&'a str>,
     /// The present stats of the nodes that are written without `--overwrite`, by their indexes.
     pub(super) refills: BTreeMap<usize, Stat>,
+    /// For each node whose value is set, by its index: a guard of the ACL that it will have then.
+    pub(super) acl_guards: BTreeMap<usize, i32>,
     /// A hash of the present state of the nodes that the plan overwrites.
     pub(super) fingerprint: Fingerprint,
 }
@@ -82,6 +86,7 @@ impl<'a> Plan<'a> {
             ungranted: Vec::new(),
             containers: Vec::new(),
             refills: BTreeMap::new(),
+            acl_guards: BTreeMap::new(),
             fingerprint: Fingerprint::default(),
         };
         client.sync("/").await?;
@@ -216,12 +221,16 @@ impl<'a> Plan<'a> {
                 let is_refilled = self.subtree.is_own
                     && is_mere_parent(node, &stat)
                     && (acl.is_open() || !sets_acl);
-                let action = if acl::is_temporary(&acl, &stat) && sets_acl {
-                    // Any other data was written by someone else.
-                    let may_set = data == Data::NULL || is_unwritten(&stat) || self.args.overwrite;
+                let gained = subtree::gained_permissions(&acl, &node.acl);
+                let hides_value = sets_data && gained & perms::READ != 0;
+                // Any other data was written by someone else.
+                let may_set = data == Data::NULL || is_unwritten(&stat) || self.args.overwrite;
+                let is_unfinished = acl::is_temporary(&acl, &stat) && sets_acl;
+                let action = if is_unfinished && (may_set || !hides_value) {
                     if sets_data && may_set && !self.args.overwrite {
                         self.refills.insert(index, stat);
                     }
+                    self.acl_guards.insert(index, guard::of_acl(stat.czxid, stat.aversion));
                     Action::Finish { sets_data: sets_data && may_set }
                 } else if node.is_only_parent || !(sets_data || sets_acl) {
                     Action::Same
@@ -230,10 +239,13 @@ impl<'a> Plan<'a> {
                         self.refills.insert(index, stat);
                     }
                     self.fingerprint.add((&node.path, stat.mzxid, stat.aversion));
-                    if subtree::gained_permissions(&acl, &node.acl) != 0 {
+                    if gained != 0 {
                         self.loosened.push(&node.path);
                     }
-                    Action::Overwrite { sets_data, sets_acl, aversion: stat.aversion }
+                    let aversion = stat.aversion;
+                    let then = aversion.wrapping_add(sets_acl.into());
+                    self.acl_guards.insert(index, guard::of_acl(stat.czxid, then));
+                    Action::Overwrite { sets_data, sets_acl, hides_value, aversion }
                 } else {
                     Action::Keep
                 };

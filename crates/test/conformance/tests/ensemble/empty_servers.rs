@@ -2,19 +2,20 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 use conformance::files;
 use testkit::client::Client;
-use testkit::ensemble::{Ensemble, MyId};
-use testkit::java::ServerKind::Ox;
-use testkit::java::ServerOptions;
+use testkit::ensemble::{Ensemble, EnsembleOptions, MyId};
+use testkit::java::ServerKind::{Java, Ox};
+use testkit::java::{ServerOptions, ox_binary};
 use testkit::probe;
 
 use super::damage::{
     A, B, C, assert_has, assert_they_wait_for_a, stop_all, three, version_2, wait_for_line,
     with_lagging_c, write,
 };
-use super::mixed::start_led_by_second;
+use super::mixed::{has_java, start_led_by_second};
 
 #[test]
 fn a_wiped_server_does_not_help_one_that_lags_to_lead() {
@@ -184,4 +185,32 @@ fn the_documented_restore_is_no_damage() {
         assert_eq!(probe::metric(ensemble.addr(id), "zk_data_repairs").unwrap(), 0);
         assert!(!ensemble.output(id).contains("ERROR"), "{}", ensemble.output(id));
     }
+}
+
+#[test]
+fn a_member_that_follows_java_into_a_restore_is_of_the_restored_ensemble() {
+    if !has_java("a_member_that_follows_java_into_a_restore_is_of_the_restored_ensemble") {
+        return;
+    }
+    // Only a quorum without Java assigns an ensemble id.
+    let mut ensemble = EnsembleOptions::voters([Ox, Java, Ox]).create().unwrap();
+    [A, C].into_iter().for_each(|id| ensemble.start(id).unwrap());
+    ensemble.wait_until_all_serve().unwrap();
+    write(&ensemble, C, "/kept");
+    stop_all(&mut ensemble);
+    ensemble.wipe(A).unwrap();
+    for id in [A, B] {
+        let mut restore = Command::new(ox_binary().unwrap());
+        restore.args(["restore", "--from"]).arg(ensemble.data_dir(C));
+        let output = restore.arg("--data-dir").arg(ensemble.data_dir(id)).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+    [B, C].into_iter().for_each(|id| ensemble.start(id).unwrap());
+    assert_eq!(ensemble.wait_for_leader().unwrap(), B);
+    ensemble.wait_until_all_serve().unwrap();
+    write(&ensemble, C, "/later");
+    ensemble.kill(B);
+    ensemble.start(A).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    assert_has(&mut ensemble, "/later");
 }

@@ -77,7 +77,11 @@ impl<'a> Writer<'a> {
         let largest = checks.iter().map(Part::bytes).fold(1, usize::max);
         for some in checks.chunks((self.batch_bytes / largest).max(1)) {
             let reply = self.client.multi(&Vec::from_iter(some.iter().flat_map(Part::ops)));
-            reply.await.map_err(|error| match error.code() {
+            let reply = reply.await;
+            if reply.as_ref().is_err_and(|error| error.code() == ErrorCode::BadVersion) {
+                require_guards(self.client).await?;
+            }
+            reply.map_err(|error| match error.code() {
                 ErrorCode::NoNode => changed(error.path().unwrap_or_default()),
                 ErrorCode::NoAuth => error.because("moving it needs DELETE on its parent"),
                 _ => error,
