@@ -108,6 +108,10 @@ export const PLANS: Catalog = {
       "{path} 的 ACL 未恢复，因为其他客户端在此期间更改了该节点；请检查该 ACL",
     ],
     [
+      "an interrupted run has left a temporary ACL on {path}; finish it with --overwrite",
+      "一次被中断的恢复在 {path} 上留下了临时 ACL；请使用 --overwrite 完成恢复",
+    ],
+    [
       "/{path} was kept: resetting it needs WRITE and ADMIN",
       "/{path} 保持不变：重置它需要 WRITE 和 ADMIN 权限",
     ],

@@ -279,7 +279,7 @@ pub enum StorageCommand {
     /// Write the `currentEpoch` file.
     CurrentEpoch(Epoch),
     /// Persist the ensemble id.
-    EnsembleId(EnsembleId),
+    EnsembleId(Option<EnsembleId>),
     /// Persist that the history is untrusted.
     BeginRepair(RepairReason),
     /// Persist that the tree no longer counts as a copy.

@@ -19,7 +19,7 @@ pub enum DiskCommand {
     /// Write the `currentEpoch` file: this server has the epoch's full history, so it is intact.
     PersistCurrentEpoch(Epoch),
     /// Persist the ensemble id of the history. Ordered with the epoch writes.
-    PersistEnsembleId(EnsembleId),
+    PersistEnsembleId(Option<EnsembleId>),
     /// Persist that the history is untrusted. Ordered with the epoch writes, and after an earlier
     /// truncation: one that follows it sets the files aside.
     BeginRepair(RepairReason),
@@ -68,7 +68,7 @@ pub enum Durable {
     /// [`DiskCommand::PersistCurrentEpoch`].
     CurrentEpoch(Epoch),
     /// [`DiskCommand::PersistEnsembleId`].
-    EnsembleId(EnsembleId),
+    EnsembleId(Option<EnsembleId>),
     /// [`DiskCommand::BeginRepair`].
     RepairBegun(RepairReason),
     /// [`DiskCommand::ConfirmCopy`].

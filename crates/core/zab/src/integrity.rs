@@ -197,7 +197,7 @@ impl Recovered {
                 self.position.current = epoch;
                 self.integrity = Integrity::Intact;
             }
-            Durable::EnsembleId(id) => self.ensemble = Some(id),
+            Durable::EnsembleId(id) => self.ensemble = id,
             Durable::CopyConfirmed | Durable::Truncated { to: Zxid::ZERO } => self.copy_of = None,
             Durable::Opposed => self.was_opposed = true,
             Durable::RepairBegun(reason) => self.begin_repair(reason),

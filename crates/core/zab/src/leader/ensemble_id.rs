@@ -2,9 +2,9 @@
 
 use super::machine::Leader;
 use super::peer::Peer;
-use crate::PeerMisbehaved;
 use crate::integrity::EnsembleId;
 use crate::wire::Extension;
+use crate::{PeerMisbehaved, Recovery};
 
 impl Leader {
     /// Sets this server's ensemble id, and the id to assign if no server has one; 0 assigns none.
@@ -32,7 +32,11 @@ impl Leader {
     /// a quorum can store it: Java servers cannot, and would let a later leader assign another one.
     pub(super) fn choose_ensemble_id(&mut self) {
         let extension = |peer: &Peer| peer.identity.and_then(|identity| identity.extension);
-        let of_learners = self.peers.values().filter_map(|peer| extension(peer)?.ensemble);
+        // The id of a learner from before a restore does not stand for this history.
+        let identities = self.peers.values().filter_map(|peer| peer.identity);
+        let of_learners = identities
+            .filter(|it| !Recovery::may_separate(it.accepted.0.into(), self.own.current))
+            .filter_map(|it| it.extension?.ensemble);
         let known: Vec<EnsembleId> = self.ensemble.into_iter().chain(of_learners).collect();
         let confirmed = known.iter().find(|id| id.is_confirmed).copied();
         let new = EnsembleId { value: self.new_ensemble_id, is_confirmed: false };

@@ -34,17 +34,16 @@ impl Member {
         if may_assign { self.settings.new_ensemble_id } else { 0 }
     }
 
-    /// A leader without an id, such as Java, may have restored data, which is of another ensemble. A
-    /// server that follows it that far no longer has the history that its id stands for.
+    /// A leader without an id, such as Java, may have restored or recovered data, which is of another
+    /// ensemble. A server that follows it that far no longer has the history that its id stands for.
     pub(super) fn give_up_id_beyond_restore(&mut self, epoch: Epoch) {
         let has_leader_without_id =
             self.learner().is_some_and(|(learner, _)| learner.leaders_ensemble().is_none());
         if has_leader_without_id
             && Recovery::may_separate(self.current_epoch().0.into(), epoch)
-            && let Some(value) = EnsembleId::confirmed(self.recovered.ensemble)
+            && self.recovered.ensemble.is_some()
         {
-            let id = EnsembleId { value, is_confirmed: false };
-            self.outputs.push_back(Output::Disk(DiskCommand::PersistEnsembleId(id)));
+            self.outputs.push_back(Output::Disk(DiskCommand::PersistEnsembleId(None)));
         }
     }
 
@@ -60,7 +59,7 @@ impl Member {
         let known = self.recovered.ensemble;
         id.is_confirmed |= is_established || EnsembleId::confirmed(known) == Some(id.value);
         if known != Some(id) {
-            self.outputs.push_back(Output::Disk(DiskCommand::PersistEnsembleId(id)));
+            self.outputs.push_back(Output::Disk(DiskCommand::PersistEnsembleId(Some(id))));
         }
     }
 }

@@ -7,7 +7,7 @@
 use std::net::Ipv4Addr;
 
 use client::{Client, Error, ErrorCode};
-use ops::subtree::is_login;
+use ops::subtree::{gained_permissions, is_login};
 use proto::{Acl, AclList, Id, Stat, perms};
 
 fn mark(aversion: i32) -> Acl {
@@ -29,6 +29,17 @@ pub(super) async fn caller(client: &Client) -> Result<Id, Error> {
 pub(super) fn temporary(acl: &AclList, caller: &Id, aversion: i32) -> AclList {
     let added = [Acl { perms: perms::ALL, id: caller.clone() }, mark(aversion)];
     [acl.entries(), &added].concat().into()
+}
+
+/// Allows what both ACLs allow.
+pub(super) fn common(one: &AclList, other: &AclList) -> AclList {
+    let within = |entry: &Acl, limit: &AclList| {
+        let beyond = gained_permissions(limit, &vec![entry.clone()].into());
+        Acl { perms: entry.perms & !beyond, id: entry.id.clone() }
+    };
+    let of_one = one.entries().iter().map(|entry| within(entry, other));
+    let of_other = other.entries().iter().map(|entry| within(entry, one));
+    Vec::from_iter(of_one.chain(of_other).filter(|entry| entry.perms != 0)).into()
 }
 
 pub(super) fn is_temporary(acl: &AclList, stat: &Stat) -> bool {

@@ -75,8 +75,8 @@ fn has_temporary_acl(plan: &Plan<'_>, index: usize) -> bool {
         Action::Create => {
             is_oversized(node) || (has_work_below && !acl::admits_children(&node.acl))
         }
-        Action::Overwrite { sets_acl, hides_value, .. } => {
-            hides_value || (sets_acl && !node.acl.is_open())
+        Action::Overwrite { sets_acl, .. } => {
+            plan.common_acls.contains_key(&index) || (sets_acl && !node.acl.is_open())
         }
         _ => false,
     }
@@ -269,8 +269,8 @@ impl<'a> Writer<'a> {
         let own = &self.plan.subtree.nodes[index].acl;
         match self.plan.actions[index] {
             _ if !has_temporary_acl(self.plan, index) => own.clone(),
-            Action::Overwrite { hides_value, aversion, .. } => {
-                let admitted = if hides_value { &AclList::empty() } else { own };
+            Action::Overwrite { aversion, .. } => {
+                let admitted = self.plan.common_acls.get(&index).unwrap_or(own);
                 acl::temporary(admitted, &self.caller, aversion.wrapping_add(1))
             }
             _ => acl::temporary(own, &self.caller, 0),
@@ -420,7 +420,10 @@ mod tests {
         let stranger = Client::connect(&server.connect_string()).await.unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
         client.add_auth("digest", b"owner:secret").await.unwrap();
-        let private = subtree::parse_acl(&["auth::cdrwa".to_owned()]).unwrap();
+        let reader = Client::connect(&server.connect_string()).await.unwrap();
+        reader.add_auth("digest", b"super:test").await.unwrap();
+        let entries = ["auth::cdrwa", "digest:super:D/InIHSb7yEEbrWz8b9l71RjZJU=:r"];
+        let private = subtree::parse_acl(&entries.map(str::to_owned)).unwrap();
         client.create("/a", NewNode::from("secret").acl(private)).await.unwrap();
         let subtree = subtree_of(Node::read_only("/a", Data::new(b"old")));
         let overwriting = WriteOptions { overwrite: true, ..KEEPING };
@@ -429,7 +432,10 @@ mod tests {
         let mut interrupted = plan(&overwriting).await.unwrap();
         interrupted.acl_guards.insert(0, i32::MAX);
         apply(&client, &interrupted, 1, &Silent).await.unwrap_err();
-        apply(&client, &plan(&KEEPING).await.unwrap(), 1, &Silent).await.unwrap();
+        let keeping = plan(&KEEPING).await.unwrap();
+        assert!(keeping.shortfalls()[0].contains("temporary ACL on /a"));
+        apply(&client, &keeping, 1, &Silent).await.unwrap();
+        assert!(reader.get("/a").await.is_ok(), "whoever both ACLs admit keeps reading");
         assert_eq!(stranger.get("/a").await.unwrap_err().code(), ErrorCode::NoAuth);
         apply(&client, &plan(&overwriting).await.unwrap(), 1, &Silent).await.unwrap();
         assert_eq!(stranger.get("/a").await.unwrap().0.bytes(), Some(&b"old"[..]));

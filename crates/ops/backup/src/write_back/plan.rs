@@ -28,8 +28,6 @@ pub(super) enum Action {
     Overwrite {
         sets_data: bool,
         sets_acl: bool,
-        /// Its old ACL admits readers who must not see its present value.
-        hides_value: bool,
         aversion: i32,
     },
     Same,
@@ -61,6 +59,11 @@ pub struct Plan<'a> {
     pub(super) refills: BTreeMap<usize, Stat>,
     /// For each node whose value is set, by its index: a guard of the ACL that it will have then.
     pub(super) acl_guards: BTreeMap<usize, i32>,
+    /// For each node whose old ACL admits readers who must not see its present value, by its index:
+    /// what both ACLs allow.
+    pub(super) common_acls: BTreeMap<usize, AclList>,
+    /// The nodes that an interrupted `--overwrite` has left with a temporary ACL and their present value.
+    unfinished: Vec<&'a str>,
     /// A hash of the present state of the nodes that the plan overwrites.
     pub(super) fingerprint: Fingerprint,
 }
@@ -87,6 +90,8 @@ impl<'a> Plan<'a> {
             containers: Vec::new(),
             refills: BTreeMap::new(),
             acl_guards: BTreeMap::new(),
+            common_acls: BTreeMap::new(),
+            unfinished: Vec::new(),
             fingerprint: Fingerprint::default(),
         };
         client.sync("/").await?;
@@ -188,7 +193,13 @@ impl<'a> Plan<'a> {
             format!("{nodes} cannot be reset, because these credentials cannot read them")
         });
         let counters = self.counters_left().filter(|_| self.args.max_sequence_steps.is_none());
-        blocked.into_iter().chain(unreadable).chain(counters).collect()
+        let unfinished = self.unfinished.iter().map(|path| {
+            let path = escape_controls(path);
+            format!(
+                "an interrupted run has left a temporary ACL on {path}; finish it with --overwrite"
+            )
+        });
+        blocked.into_iter().chain(unreadable).chain(counters).chain(unfinished).collect()
     }
 
     /// A sentence for each counter that is too far behind.
@@ -245,8 +256,12 @@ impl<'a> Plan<'a> {
                     let aversion = stat.aversion;
                     let then = aversion.wrapping_add(sets_acl.into());
                     self.acl_guards.insert(index, guard::of_acl(stat.czxid, then));
-                    Action::Overwrite { sets_data, sets_acl, hides_value, aversion }
+                    if hides_value {
+                        self.common_acls.insert(index, acl::common(&acl, &node.acl));
+                    }
+                    Action::Overwrite { sets_data, sets_acl, aversion }
                 } else {
+                    self.unfinished.extend(is_unfinished.then_some(node.path.as_str()));
                     Action::Keep
                 };
                 (action, stat.sequence_counter().cast_unsigned())

@@ -193,7 +193,7 @@ fn a_member_that_follows_java_into_a_restore_is_of_the_restored_ensemble() {
         return;
     }
     // Only a quorum without Java assigns an ensemble id.
-    let mut ensemble = EnsembleOptions::voters([Ox, Java, Ox]).create().unwrap();
+    let mut ensemble = EnsembleOptions::voters([Java, Ox, Ox]).create().unwrap();
     [A, C].into_iter().for_each(|id| ensemble.start(id).unwrap());
     ensemble.wait_until_all_serve().unwrap();
     write(&ensemble, C, "/kept");

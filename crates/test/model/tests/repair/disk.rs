@@ -114,7 +114,7 @@ impl Disk {
     /// The directory of a member of another ensemble.
     pub fn foreign(view: View, epoch: Epoch, value: Values) -> Disk {
         let mut disk = Disk::empty(view);
-        disk.persist(Durable::EnsembleId(EnsembleId { value: u64::MAX, is_confirmed: true }));
+        disk.persist(Durable::EnsembleId(Some(EnsembleId { value: u64::MAX, is_confirmed: true })));
         disk.persist(Durable::CurrentEpoch(epoch));
         disk.files.log.push(Entry::new(0, epoch.start().next(), value, &Tree::default(), None));
         disk.checkpoint(disk.files.last());

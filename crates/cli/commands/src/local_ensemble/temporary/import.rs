@@ -25,7 +25,7 @@ impl Drop for Running {
 /// `login` is the super user's, because the ACLs in the file may admit nobody else.
 pub(super) async fn run(
     servers: &Servers,
-    login: &str,
+    login: Option<&str>,
     path: &str,
     file: &Path,
 ) -> Result<(), Failure> {
@@ -38,7 +38,7 @@ pub(super) async fn run(
         for name in ["JVMFLAGS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"] {
             command.env_remove(name);
         }
-        command.env("OXKEEPER_AUTH", format!("digest:{login}"));
+        command.envs(login.map(|login| ("OXKEEPER_AUTH", format!("digest:{login}"))));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(errors.try_clone()?);
         let mut running = Running(command.spawn()?);
         let status = loop {

@@ -122,7 +122,7 @@ impl Temporary {
         let Some(file) = &self.import else { return servers.start().await };
         let login = servers.add_super_user(&config)?;
         servers.start().await?;
-        import::run(servers, &login, self.import_at.as_deref().unwrap_or("/"), file).await
+        import::run(servers, login.as_deref(), self.import_at.as_deref().unwrap_or("/"), file).await
     }
 }
 

@@ -175,18 +175,21 @@ impl Servers {
             .map_err(|error| Failure::new(error.to_string()))
     }
 
-    /// Gives the servers a super user with a random password, unless they have one. Returns
-    /// `user:password`.
-    pub fn add_super_user(&self, config: &Config) -> Result<String, Failure> {
+    /// Gives the servers a super user with a random password, and returns `user:password`. `None` if
+    /// the settings have a super user already, or no digest logins.
+    pub fn add_super_user(&self, config: &Config) -> Result<Option<String>, Failure> {
+        if config.auth.super_digest.is_some() || !config.auth.digest_enabled {
+            return Ok(None);
+        }
         let login =
             format!("super:{}", admin_types::token::random_secret().map_err(plain_failure)?);
         let line =
             set("DigestAuthenticationProvider.superDigest", server::digest_id(config, &login));
-        for member in self.members.iter().filter(|_| config.auth.super_digest.is_none()) {
+        for member in &self.members {
             let file = ConfigFile::read(self.config(member.id()));
             file.and_then(|file| file.change(vec![line.clone()])).map_err(plain_failure)?;
         }
-        Ok(login)
+        Ok(Some(login))
     }
 
     fn log(&self, id: u16) -> PathBuf {
