@@ -504,6 +504,10 @@ impl Member {
                 self.outputs.push_back(Output::Disk(command));
             }
             Output::Learner(learner::Output::Disk(command)) => {
+                // The next leader judges this server's id by its promise.
+                if let DiskCommand::PersistAcceptedEpoch(epoch) = command {
+                    self.give_up_id_beyond_restore(epoch);
+                }
                 if let DiskCommand::Append(txn) = &command
                     && let Some(observers) = self.observers()
                 {
