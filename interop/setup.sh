@@ -15,6 +15,7 @@
 #   migration  other releases of Apache ZooKeeper, and Prometheus's JMX exporter
 #   hosts  ip and strace, which stage other hosts and file systems
 #   s3     SeaweedFS, the S3 server that backups are tested against
+#   go     Go, unless it is installed, for the guide's example
 #   prometheus  Prometheus and promtool
 #   chromium  the browser that the web console is tested in
 #   deploy Helm, Compose, and what builds and unpacks the container image
@@ -300,6 +301,11 @@ setup_s3() {
   echo "s3     $stamp: $dir/s3/bin/weed"
 }
 
+setup_go() {
+  have go || [ -x "$dir/go/bin/go" ] || conda_install go 'go-nocgo>=1.24' || return
+  echo "go     $(PATH=$PATH:$dir/go/bin go version)"
+}
+
 # Unpacked, not installed: an installed Prometheus would be started with the machine.
 setup_prometheus() {
   local stamp=prometheus-1
@@ -417,12 +423,12 @@ setup_etcd() {
 }
 
 : >"$log"
-[ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 prometheus chromium deploy rpm systemd
+[ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 go prometheus chromium deploy rpm systemd
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | prometheus | chromium | deploy | rpm | systemd | kubernetes | windows | cross | delay | etcd) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | go | prometheus | chromium | deploy | rpm | systemd | kubernetes | windows | cross | delay | etcd) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, prometheus, chromium, deploy, rpm, systemd, kubernetes, windows, cross, delay and etcd" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, go, prometheus, chromium, deploy, rpm, systemd, kubernetes, windows, cross, delay and etcd" >&2
       exit 2
       ;;
   esac

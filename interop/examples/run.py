@@ -119,9 +119,10 @@ def try_worker(command: list[object], uses_tls: bool) -> None:
 
 def main() -> int:
     check_pages()
+    os.environ["PATH"] += f"{os.pathsep}{peers.interop_dir()}/go/bin"
     missing = [program for program in ("mvn", "go") if not shutil.which(program)]
     if missing:
-        raise peers.PeerMissing(f"there is no {' and no '.join(missing)} command")
+        raise peers.PeerMissing(f"there is no {' and no '.join(missing)} command: run interop/setup.sh java go")
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         (folder / "bin").mkdir()

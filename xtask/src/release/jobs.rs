@@ -16,7 +16,7 @@ pub(super) const LONG: &str = "cargo xtask test --long";
 /// What the scripts in `interop` share.
 const INTEROP: &str = ":(glob)interop/* bin conf";
 const WITHOUT_DIFFERENTIAL: &str = ":!crates/test/conformance/src/differential";
-const DISTRIBUTION: &str = "xtask/src/dist packaging deploy bin conf Dockerfile";
+const DISTRIBUTION: &str = "xtask/src/dist packaging examples deploy bin conf Dockerfile";
 
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub enum Tier {
