@@ -33,7 +33,8 @@ for name in job.sh backup.sh restart.sh scheduler web-server pg_isready; do echo
 mkdir -p bin nginx etc conf lib .local/share/bash-completion/completions .config/fish/completions
 printf '#!/bin/sh\ntouch reloaded' > bin/nginx
 printf '#!/bin/sh\ngrep -q progname && cat > /dev/null' > ncdu
-chmod +x *.sh scheduler web-server pg_isready ncdu bin/nginx
+printf '#!/bin/sh\noxkeeper create /tested' > bin/pytest
+chmod +x *.sh scheduler web-server pg_isready ncdu bin/nginx bin/pytest
 echo 'listen 80' > nginx/site.conf
 echo 'workers = 4' > config.txt
 echo old > password.txt; echo new > new.txt
@@ -142,7 +143,10 @@ impl Example {
         let setup =
             format!("{ENVIRONMENT}\nPATH=$PWD/bin:$PATH\n{}{}", self.variables, before.join("\n"));
         let is_server = (self.verb() == "server").then_some("oxkeeper status");
-        if let Some(check) = self.lookup(RUNNING).next().or(is_server) {
+        // A temporary server ends with its command.
+        if !self.line.contains("--temp")
+            && let Some(check) = self.lookup(RUNNING).next().or(is_server)
+        {
             let mut running = host.spawn(&format!("{setup}\nexec env {line} > running.log"));
             let check = format!("{ENVIRONMENT}; LOG=running.log; {check}");
             running.wait_until(|_| host.try_run(&check).is_ok());
