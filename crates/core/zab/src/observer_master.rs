@@ -13,6 +13,7 @@ use proto::{ServerId, Zxid};
 
 use crate::backlog::Backlog;
 use crate::history::History;
+use crate::integrity::EnsembleId;
 use crate::leader::{Closed, Input, Item, LearnerId, LearnerView, Output};
 use crate::sync_plan::{SnapshotUse, may_have_standalone_past};
 use crate::wire::{
@@ -29,6 +30,7 @@ pub struct ObserverMaster {
     me: ServerId,
     limits: Limits,
     epoch: Epoch,
+    ensemble: Option<EnsembleId>,
     upstream: Upstream,
     config: ConfigText,
     /// What the leader has proposed and not committed, in order.
@@ -75,6 +77,7 @@ impl ObserverMaster {
             me,
             limits,
             epoch: Epoch::ZERO,
+            ensemble: None,
             upstream: Upstream::default(),
             config,
             proposed: VecDeque::new(),
@@ -85,9 +88,16 @@ impl ObserverMaster {
         }
     }
 
-    /// This server serves in `epoch`, and observers may come.
-    pub fn open(&mut self, now_ms: i64, epoch: Epoch, upstream: Upstream) {
+    /// This server serves in `epoch`, and observers may come. `ensemble` is the leader's id.
+    pub fn open(
+        &mut self,
+        now_ms: i64,
+        epoch: Epoch,
+        ensemble: Option<EnsembleId>,
+        upstream: Upstream,
+    ) {
         self.epoch = epoch;
+        self.ensemble = ensemble;
         self.upstream = upstream;
         self.next_ping_ms = Some(now_ms + self.limits.tick_ms / 2);
     }
@@ -322,7 +332,7 @@ impl ObserverMaster {
         let protocol_version = PROTOCOL_VERSION;
         let extension = info.extension.map(|theirs| Extension {
             heartbeat_timeout_ms: self.limits.heartbeat_timeout_ms,
-            ensemble: None,
+            ensemble: self.ensemble,
             supports_transfer: false,
             // This server can make a barrier under any leader.
             upstream: self.upstream,

@@ -347,7 +347,7 @@ impl Prep<'_> {
         let node = self.state(path)?;
         self.rules.check(path, &node.acl, perms::READ, self.ids)?;
         let version = self.next_version(&node, node.stat.version, expected)?;
-        if expected == guard::of_whole(&self.client_stat(&node)) {
+        if expected < -1 && expected == guard::of_whole(&self.client_stat(&node)) {
             let parent = self.state(cut_parent(path)?)?;
             self.rules.check_child(path, &parent.acl, perms::DELETE, self.ids)?;
         }

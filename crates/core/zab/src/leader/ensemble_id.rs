@@ -32,7 +32,7 @@ impl Leader {
     /// a quorum can store it: Java servers cannot, and would let a later leader assign another one.
     pub(super) fn choose_ensemble_id(&mut self) {
         let extension = |peer: &Peer| peer.identity.and_then(|identity| identity.extension);
-        // The id of a learner from before a restore does not stand for this history.
+        // A learner's id stands for this history only if no restore can lie between their epochs.
         let identities = self.peers.values().filter_map(|peer| peer.identity);
         let of_learners = identities
             .filter(|it| !Recovery::may_separate(it.accepted.0.into(), self.own.current))

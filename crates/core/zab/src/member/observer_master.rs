@@ -49,7 +49,7 @@ impl Member {
     pub(super) fn open_observer_master(&mut self, now_ms: i64) {
         if let Role::Learning { learner, observers: Some(observers), .. } = &mut self.role {
             let upstream = Upstream { detection_ms: learner.detection_ms(), ..learner.upstream() };
-            observers.open(now_ms, learner.epoch(), upstream);
+            observers.open(now_ms, learner.epoch(), learner.leaders_ensemble(), upstream);
             self.outputs.push_back(Output::ListenForObservers);
         }
     }

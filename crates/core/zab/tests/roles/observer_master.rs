@@ -24,7 +24,7 @@ impl Script {
     fn with(limits: Limits) -> Self {
         let config = ConfigText::new("version=0");
         let mut master = ObserverMaster::new(ServerId(1), limits, config);
-        master.open(0, Epoch(2), Default::default());
+        master.open(0, Epoch(2), None, Default::default());
         master.commit(LAST, None, &Upto(LAST));
         Script(master)
     }
