@@ -76,6 +76,10 @@ export const PLANS: Catalog = {
       "原有的 ACL 会将 {nodes}向目前无权访问的客户端【开放】，其中第一个是 {path}",
     ],
     [
+      "the old ACLs exchange the readers of {nodes:nodes}, the first being {path}; a client that stays a reader through another entry gets no watch event for the old value",
+      "原有的 ACL 会更换 {nodes}的读取者，其中第一个是 {path}；通过另一条目继续拥有读取权限的客户端不会收到恢复原有值的 watch 事件",
+    ],
+    [
       "a role protected {path} at that time, but no grant covers it now, which OPENS it to every client that its ACLs admit",
       "{path} 当时受角色保护，但现在没有授权涵盖它，它将向其 ACL 允许的所有客户端【开放】",
     ],

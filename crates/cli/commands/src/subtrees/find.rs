@@ -10,7 +10,7 @@ use command_line::{
 };
 use ops::reports::incidents::now_ms;
 use ops::subtree::path::{OWN_NODES, is_within};
-use ops::subtree::{Deletion, Filter, Removable, Seen, stat_json};
+use ops::subtree::{Deletion, Filter, Removable, Seen, are_guards_known, stat_json};
 use ops::{counted, shell_word};
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
@@ -154,6 +154,13 @@ impl Args {
         if blocked > 0 {
             let count = counted(blocked, "node");
             output.note(&format!("keeping {count} with a descendant that stays"));
+        }
+        if !plan.is_empty() && !are_guards_known(client).await? {
+            output.note(&format!(
+                "the leader of {} checks only the versions, so no other client may delete one of \
+                 these nodes and create it again during the run",
+                port.servers
+            ));
         }
         self.show_plan(&plan, &port.servers, output).await?;
         if self.dry_run {

@@ -7,7 +7,7 @@
 use std::net::Ipv4Addr;
 
 use client::{Client, Error, ErrorCode};
-use ops::subtree::{gained_permissions, is_login};
+use ops::subtree::{gained_permissions, is_login, replace_acl};
 use proto::{Acl, AclList, Id, Stat, perms};
 
 fn mark(aversion: i32) -> Acl {
@@ -23,6 +23,23 @@ pub(super) async fn caller(client: &Client) -> Result<Id, Error> {
     };
     let address = ids.iter().find(|id| id.scheme() == "ip").filter(|_| !ids.iter().any(is_login));
     Ok(address.cloned().unwrap_or_else(|| Id::new("auth", "")))
+}
+
+/// As [`replace_acl`]. Under a leader without guards the write may reach a later node of that name,
+/// whose own ACL is then unknown. That node is closed to all but the caller, so that it opens to nobody.
+pub(super) async fn replace(
+    client: &Client,
+    path: &str,
+    seen: &Stat,
+    acl: &AclList,
+) -> Result<Stat, Error> {
+    let outcome = replace_acl(client, path, seen, acl).await;
+    if outcome.as_ref().is_err_and(|error| error.code() == ErrorCode::DataInconsistency) {
+        let closed = vec![Acl { perms: perms::ALL, id: caller(client).await? }].into();
+        // The caller reports the node either way.
+        let _ = client.set_acl(path, &closed, Some(seen.aversion.wrapping_add(1))).await;
+    }
+    outcome
 }
 
 /// `aversion` is the version that the ACL will have.

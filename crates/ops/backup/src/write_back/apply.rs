@@ -164,7 +164,8 @@ impl<'a> Writer<'a> {
         let due = || nodes().filter(|(_, _, action)| sets_data(*action));
         let is_guarded = due().next().is_some() && subtree::are_guards_known(self.client).await?;
         for (index, node, _) in due() {
-            let reply = set(self.client, node, is_guarded.then(|| plan.acl_guards[&index]));
+            let guard = is_guarded.then(|| plan.acl_guards[&index]);
+            let reply = subtree::set_value(self.client, &node.path, node.data.bytes(), guard);
             self.pipeline.send(reply, node.data.len(), &[]).await?;
             progress.add(1);
         }
@@ -195,7 +196,8 @@ impl<'a> Writer<'a> {
             if is_oversized(node) {
                 // If another client has created it meanwhile, its data must stay.
                 self.pipeline.drain().await?;
-                self.pipeline.send(set(self.client, node, None), bytes, &[]).await?;
+                let reply = subtree::set_value(self.client, &node.path, node.data.bytes(), None);
+                self.pipeline.send(reply, bytes, &[]).await?;
             }
             progress.add(1);
         }
@@ -300,19 +302,12 @@ async fn finish_acl(client: &Client, node: &Node) -> Result<(), Error> {
     match client.acl(&node.path).await {
         Ok((now, _)) if subtree::is_same_acl(&now, &node.acl) => Ok(()),
         Ok((now, stat)) if acl::is_temporary(&now, &stat) => {
-            subtree::replace_acl(client, &node.path, &stat, &node.acl).await.map(drop)
+            acl::replace(client, &node.path, &stat, &node.acl).await.map(drop)
         }
         Ok(_) => Err(changed()),
         // A temporary ACL admits the caller.
         Err(error) if error.code() == ErrorCode::NoAuth => Err(changed()),
         Err(error) => Err(error),
-    }
-}
-
-fn set(client: &Client, node: &Node, version: Option<i32>) -> Pending<Stat> {
-    match node.data.bytes() {
-        Some(data) => client.set(&node.path, data, version),
-        None => client.set_null(&node.path, version),
     }
 }
 
@@ -439,6 +434,25 @@ mod tests {
         assert_eq!(stranger.get("/a").await.unwrap_err().code(), ErrorCode::NoAuth);
         apply(&client, &plan(&overwriting).await.unwrap(), 1, &Silent).await.unwrap();
         assert_eq!(stranger.get("/a").await.unwrap().0.bytes(), Some(&b"old"[..]));
+    }
+
+    #[tokio::test]
+    async fn the_plan_names_the_nodes_whose_readers_are_exchanged() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        let acl = |entry: &str| subtree::parse_acl(&[entry.to_owned()]).unwrap();
+        client.create("/a", NewNode::from("new").acl(acl("ip:127.0.0.1:cdrwa"))).await.unwrap();
+        let args = WriteOptions { overwrite: true, ..KEEPING };
+        for (old, is_named) in [("world:anyone:r", false), ("ip:192.0.2.1:r", true)] {
+            let subtree =
+                subtree_of(Node { acl: acl(old), ..Node::read_only("/a", Data::new(b"old")) });
+            let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+            assert_eq!(
+                plan.openings().concat().contains("exchange the readers"),
+                is_named,
+                "{old}"
+            );
+        }
     }
 
     #[tokio::test]

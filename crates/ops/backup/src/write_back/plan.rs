@@ -51,6 +51,8 @@ pub struct Plan<'a> {
     pub(super) extras: Vec<String>,
     /// The existing nodes whose old ACL allows more than their present one.
     pub(super) loosened: Vec<&'a str>,
+    /// The nodes that get their old value while some readers lose access and others gain it.
+    other_readers: Vec<&'a str>,
     /// The tops of what is written that roles protected then, and that none protects now.
     ungranted: Vec<&'a str>,
     /// The nodes that get their old value and ACL, but stay the containers that a client has made.
@@ -86,6 +88,7 @@ impl<'a> Plan<'a> {
             steps,
             extras: Vec::new(),
             loosened: Vec::new(),
+            other_readers: Vec::new(),
             ungranted: Vec::new(),
             containers: Vec::new(),
             refills: BTreeMap::new(),
@@ -167,13 +170,21 @@ impl<'a> Plan<'a> {
                 counted(self.loosened.len(), "node")
             )
         });
+        let other_readers = self.other_readers.first().map(|first| {
+            format!(
+                "the old ACLs exchange the readers of {}, the first being {first}; a client that \
+                 stays a reader through another entry gets no watch event for the old value",
+                counted(self.other_readers.len(), "node")
+            )
+        });
         let ungranted = self.ungranted.iter().map(|path| {
             format!(
                 "a role protected {path} at that time, but no grant covers it now, which OPENS it \
                  to every client that its ACLs admit"
             )
         });
-        loosened.into_iter().chain(ungranted).map(|text| escape_controls(&text)).collect()
+        let sentences = loosened.into_iter().chain(other_readers).chain(ungranted);
+        sentences.map(|text| escape_controls(&text)).collect()
     }
 
     /// What was asked for and cannot be done.
@@ -241,7 +252,9 @@ impl<'a> Plan<'a> {
                     if sets_data && may_set && !self.args.overwrite {
                         self.refills.insert(index, stat);
                     }
-                    self.acl_guards.insert(index, guard::of_acl(stat.czxid, stat.aversion));
+                    if sets_data && may_set {
+                        self.acl_guards.insert(index, guard::of_acl(stat.czxid, stat.aversion));
+                    }
                     Action::Finish { sets_data: sets_data && may_set }
                 } else if node.is_only_parent || !(sets_data || sets_acl) {
                     Action::Same
@@ -254,9 +267,14 @@ impl<'a> Plan<'a> {
                         self.loosened.push(&node.path);
                     }
                     let aversion = stat.aversion;
-                    let then = aversion.wrapping_add(sets_acl.into());
-                    self.acl_guards.insert(index, guard::of_acl(stat.czxid, then));
+                    if sets_data {
+                        let then = aversion.wrapping_add(sets_acl.into());
+                        self.acl_guards.insert(index, guard::of_acl(stat.czxid, then));
+                    }
                     if hides_value {
+                        if subtree::gained_permissions(&node.acl, &acl) & perms::READ != 0 {
+                            self.other_readers.push(&node.path);
+                        }
                         self.common_acls.insert(index, acl::common(&acl, &node.acl));
                     }
                     Action::Overwrite { sets_data, sets_acl, aversion }

@@ -1,10 +1,10 @@
 //! Gives a parent that a client has created again its old value and ACL, and loses no write of others.
 
 use client::{Client, Error, ErrorCode};
-use ops::subtree::{Seen, replace_acl};
+use ops::subtree::Seen;
 use proto::{AclList, Stat};
 
-use super::Node;
+use super::{Node, acl};
 
 const ACL_UNKNOWN: &str = "was not reset, but its ACL may have changed; check that";
 
@@ -38,7 +38,7 @@ pub(super) async fn refill(
             return Err(Error::new(ErrorCode::BadVersion).at(path));
         }
         if let Some(acl) = acl {
-            let after = replace_acl(client, path, planned, &acl).await?;
+            let after = acl::replace(client, path, planned, &acl).await?;
             replaced = Some((before, after));
             if after.mzxid != planned.mzxid {
                 return Err(Error::new(ErrorCode::BadVersion).at(path));
@@ -54,16 +54,12 @@ pub(super) async fn refill(
         Err(error) => match error.code() {
             ErrorCode::BadVersion => "was kept: another client has written it meanwhile",
             ErrorCode::NoAuth => "was kept: resetting it needs WRITE and ADMIN",
-            ErrorCode::DataInconsistency => {
-                // A later run would take a temporary ACL on the other client's node for its own.
-                let _ = client.set_acl(path, &node.acl, Some(1)).await;
-                return Ok(Some(ACL_UNKNOWN));
-            }
+            ErrorCode::DataInconsistency => return Ok(Some(ACL_UNKNOWN)),
             _ => return Err(error),
         },
     };
     let Some((before, after)) = replaced else { return Ok(Some(why)) };
-    Ok(Some(match replace_acl(client, path, &after, &before).await {
+    Ok(Some(match acl::replace(client, path, &after, &before).await {
         Ok(_) => why,
         Err(_) => ACL_UNKNOWN,
     }))

@@ -1,6 +1,6 @@
 //! Makes a write depend on a node being as it was read; see [`proto::guard`].
 
-use client::{AclList, Client, Error, ErrorCode, Op, Stat, Zxid};
+use client::{AclList, Client, Error, ErrorCode, Op, Pending, Stat, Zxid};
 use proto::guard;
 
 /// Whether the leader knows guards, which Apache ZooKeeper's does not.
@@ -36,14 +36,9 @@ impl Seen {
 
     /// Sets the value, or fails with BADVERSION if the node was written or replaced.
     pub async fn set(&self, client: &Client, data: Option<&[u8]>) -> Result<Stat, Error> {
-        let set = |version| match data {
-            Some(data) => client.set(&self.path, data, Some(version)),
-            None => client.set_null(&self.path, Some(version)),
-        };
-        match set(guard::of_value(self.mzxid)).await {
+        match set_value(client, &self.path, data, Some(guard::of_value(self.mzxid))).await {
             Err(error) if error.code() == ErrorCode::BadVersion => {
-                let compared = self.compare(client).await?;
-                require_same_node(&self.path, compared.czxid, set(compared.version).await?)
+                set_unguarded(client, &self.path, &self.compare(client).await?, data).await
             }
             result => result,
         }
@@ -64,6 +59,39 @@ impl Seen {
     async fn compare(&self, client: &Client) -> Result<Stat, Error> {
         compare(client, &self.path, guard::of_value(self.mzxid)).await
     }
+}
+
+/// Sets a value, which may be null.
+pub fn set_value(
+    client: &Client,
+    path: &str,
+    data: Option<&[u8]>,
+    version: Option<i32>,
+) -> Pending<Stat> {
+    match data {
+        Some(data) => client.set(path, data, version),
+        None => client.set_null(path, version),
+    }
+}
+
+/// The value that the write replaces is read along, and is put back if it was that of a later node.
+async fn set_unguarded(
+    client: &Client,
+    path: &str,
+    seen: &Stat,
+    data: Option<&[u8]>,
+) -> Result<Stat, Error> {
+    let (before, written) = (client.get(path), set_value(client, path, data, Some(seen.version)));
+    let (before, written) = (before.await, written.await?);
+    if let Ok((theirs, stat)) = before
+        && stat.czxid == written.czxid
+        && stat.czxid != seen.czxid
+        && stat.version == seen.version
+        && set_value(client, path, theirs.bytes(), Some(written.version)).await.is_ok()
+    {
+        return Err(Error::new(ErrorCode::BadVersion).at(path));
+    }
+    require_same_node(path, seen.czxid, written)
 }
 
 /// Sets the ACL of the node whose stat was `seen`, or fails with BADVERSION if that node has got
@@ -130,4 +158,24 @@ fn require_same_node(path: &str, czxid: Zxid, written: Stat) -> Result<Stat, Err
         "another client has replaced the node at the last moment, which this leader cannot notice, \
          so the write has changed the new node; check it",
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use testkit::java::{ServerKind, ServerOptions};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_later_node_gets_its_value_back_from_a_write_without_a_guard() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        client.create("/a", "old").await.unwrap();
+        let seen = client.exists("/a").await.unwrap().unwrap();
+        client.delete("/a", None).await.unwrap();
+        client.create("/a", "theirs").await.unwrap();
+        let refusal = set_unguarded(&client, "/a", &seen, Some(b"mine")).await.unwrap_err();
+        assert_eq!(refusal.code(), ErrorCode::BadVersion);
+        assert_eq!(client.get("/a").await.unwrap().0.bytes(), Some(&b"theirs"[..]));
+    }
 }

@@ -35,7 +35,7 @@ pub use drawing::Drawing;
 pub use export::Export;
 pub use filter::Filter;
 pub use glob::matches_glob;
-pub use guards::{Seen, are_guards_known, delete_together, replace_acl};
+pub use guards::{Seen, are_guards_known, delete_together, replace_acl, set_value};
 pub use import::{Import, Imported};
 pub use json::{data_json, parse_data, stat_json};
 pub use overwrite::Difference;
