@@ -2,8 +2,9 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use oxkeeper_client::{Client, Op};
-use oxkeeper_recipes::{Barrier, Change, Counter, Error, IdGenerator, Queue, TreeCache};
+use oxkeeper_client::{AclList, Client, NewNode, Op};
+use oxkeeper_recipes::{Barrier, Change, Counter, Error, IdGenerator, Queue, Tree, TreeCache};
+use proto::{Acl, Id, perms};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -108,4 +109,52 @@ async fn a_cache_says_what_has_changed() {
     assert_eq!(changes().await, ["-/c/replaced", "+/c/replaced", "~/c/written 0 3"]);
     client.delete_recursive("/c/kept").await.unwrap();
     assert_eq!(changes().await, ["-/c/kept"]);
+}
+
+#[tokio::test]
+async fn a_cache_of_readable_nodes_goes_on_beside_a_protected_one() {
+    let server = server();
+    let client = connect(&server).await;
+    let closed = vec![Acl { perms: perms::ALL, id: Id::new("ip", "192.0.2.1") }];
+    client.create("/c", "").await.unwrap();
+    client.create("/c/closed", NewNode::from("").acl(AclList::from(closed))).await.unwrap();
+    assert!(TreeCache::start(&client, "/c").await.is_err());
+    let mut cache = TreeCache::of_readable(&client, "/c").await.unwrap();
+    assert_eq!(soon(cache.changes()).await.unwrap().len(), 1);
+    client.create("/c/open", "").await.unwrap();
+    let changes = soon(cache.changes()).await.unwrap();
+    assert!(matches!(&changes[..], [Change::Created { path, .. }] if path == "/c/open"));
+}
+
+#[tokio::test]
+async fn a_cache_shows_only_real_states_beside_a_busy_writer() {
+    const WRITES: usize = 500;
+    let server = server();
+    let (reader, writer) = (connect(&server).await, connect(&server).await);
+    writer.create("/c", "").await.unwrap();
+    let mut cache = TreeCache::start(&reader, "/c").await.unwrap();
+    // Each transaction moves the one token to a new node.
+    writer.create("/c/0", "token").await.unwrap();
+    for number in 0..WRITES {
+        let (from, to) = (format!("/c/{number}"), format!("/c/{}", number + 1));
+        let take = match number % 2 {
+            0 => Op::Set { path: &from, data: b"", version: None },
+            _ => Op::Delete { path: &from, version: None },
+        };
+        writer.multi(&[take, Op::Create { path: &to, node: "token".into() }]).await.unwrap();
+        // The test is about order, so the reader gets a pause long before it would give up.
+        if number % 20 == 19 {
+            while !cache.snapshot().contains_key(&to) {
+                let tree = soon(cache.next()).await.unwrap();
+                assert!(tree.len() == 1 || tokens(&tree) == 1, "{tree:?}");
+            }
+        }
+        let tree = cache.snapshot();
+        assert!(tree.len() == 1 || tokens(&tree) == 1, "{tree:?}");
+    }
+    assert_eq!(cache.snapshot().len(), 2 + WRITES / 2);
+}
+
+fn tokens(tree: &Tree) -> usize {
+    tree.values().filter(|node| !node.data.is_empty()).count()
 }

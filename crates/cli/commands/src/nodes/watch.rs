@@ -1,14 +1,14 @@
 //! `oxkeeper watch`
 
+use std::collections::HashSet;
 use std::convert::Infallible;
 use std::ffi::OsString;
-use std::sync::Arc;
 
 use command_line::{
     Connection, Failure, Outcome, Output, TargetArgs, escape_controls, lenient_znode_path,
 };
 use ops::subtree;
-use recipes::{CachedNode, Tree, TreeCache};
+use recipes::{CachedNode, Change, TreeCache};
 use serde_json::json;
 
 use super::print_value;
@@ -57,26 +57,29 @@ impl Args {
         connection.connect().await?;
         let depth = if self.recursive { usize::MAX } else { 0 };
         let mut cache = TreeCache::with_depth(&connection.source, &self.path, depth).await?;
-        let mut known: Arc<Tree> = cache.snapshot();
-        match known.get(&self.path) {
-            None => output.note(&format!("{} does not exist yet", self.path)),
-            Some(_) if self.recursive => {}
-            node => self.report("present", &self.path, node, output).await?,
+        let mut is_present = !cache.snapshot().is_empty();
+        if !is_present {
+            output.note(&format!("{} does not exist yet", self.path));
         }
         loop {
-            let tree = connection.reporting_outages(cache.next()).await?;
-            for path in known.keys().rev().filter(|path| !tree.contains_key(*path)) {
-                self.report("deleted", path, None, output).await?;
-            }
-            for (path, node) in tree.iter() {
-                let event = match known.get(path) {
-                    Some(old) if old.stat.mzxid == node.stat.mzxid => continue,
-                    Some(old) if old.stat.czxid == node.stat.czxid => "changed",
-                    _ => "created",
+            let changes = connection.reporting_outages(cache.changes()).await?;
+            let created =
+                HashSet::<&String>::from_iter(changes.iter().filter_map(|change| match change {
+                    Change::Created { path, .. } => Some(path),
+                    _ => None,
+                }));
+            for change in &changes {
+                let (event, path, node) = match change {
+                    Change::Created { .. } if is_present && self.recursive => continue,
+                    Change::Created { path, node } if is_present => ("present", path, Some(node)),
+                    Change::Created { path, node } => ("created", path, Some(node)),
+                    Change::Updated { path, node, .. } => ("changed", path, Some(node)),
+                    Change::Deleted { path, .. } if created.contains(path) => continue,
+                    Change::Deleted { path, .. } => ("deleted", path, None),
                 };
-                self.report(event, path, Some(node), output).await?;
+                self.report(event, path, node, output).await?;
             }
-            known = tree;
+            is_present = false;
         }
     }
 
