@@ -30,6 +30,8 @@ pub struct Client {
     next_watcher: Arc<AtomicU64>,
     /// Whether a server has refused `getChildrenPaginated`.
     pub(crate) lacks_paging: Arc<AtomicBool>,
+    /// Whether a leader has refused a [guard](proto::guard) that was right.
+    pub(crate) lacks_guards: Arc<AtomicBool>,
 }
 
 /// What another client needs to resume a session; see [`Options::resume`].
@@ -58,7 +60,7 @@ impl Client {
         ConnectString { servers, chroot }: ConnectString,
     ) -> Self {
         let servers = servers.into();
-        let (next_watcher, lacks_paging) = Default::default();
+        let (next_watcher, lacks_paging, lacks_guards) = Default::default();
         Client {
             commands,
             status,
@@ -67,6 +69,7 @@ impl Client {
             is_linearizable: false,
             next_watcher,
             lacks_paging,
+            lacks_guards,
         }
     }
 

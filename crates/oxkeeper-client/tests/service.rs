@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use oxkeeper_client::{AclList, Client, ErrorCode, Id, NewNode, Options};
+use oxkeeper_client::{Acl, AclList, Client, ErrorCode, Id, NewNode, Op, Options};
+use proto::perms;
 use testkit::java::{ServerKind, ServerOptions};
 use testkit::process::ServerProcess;
 use tracing_subscriber::util::SubscriberInitExt;
@@ -25,6 +26,39 @@ async fn concurrent_updates_lose_nothing() {
     list.sort_unstable();
     assert_eq!(list, [1, 2, 3]);
     assert_eq!(client.update("/none", |_| None).await.unwrap_err().code(), ErrorCode::NoNode);
+}
+
+#[tokio::test]
+async fn an_update_notices_a_node_that_was_replaced() {
+    let (_server, client) = start().await;
+    client.create("/n", "old").await.unwrap();
+    let mut replacement = None;
+    let append = |old: &[u8]| {
+        let replace = [
+            Op::Delete { path: "/n", version: None },
+            Op::Create { path: "/n", node: "new".into() },
+        ];
+        // It is sent at once, and so before the update's write.
+        replacement.get_or_insert_with(|| client.multi(&replace));
+        Some([old, b"+"].concat())
+    };
+    client.update("/n", append).await.unwrap();
+    assert_eq!(client.get("/n").await.unwrap().0.bytes(), Some(&b"new+"[..]));
+}
+
+#[tokio::test]
+async fn a_recursive_delete_needs_to_read_only_parents() {
+    let (_server, client) = start().await;
+    let unreadable = Acl { perms: perms::ALL & !perms::READ, id: Id::new("world", "anyone") };
+    for path in ["/leaf", "/parent"] {
+        client
+            .create(path, NewNode::from("").acl(AclList::from(vec![unreadable.clone()])))
+            .await
+            .unwrap();
+    }
+    client.create("/parent/child", "").await.unwrap();
+    assert_eq!(client.delete_recursive("/leaf").await.unwrap(), 1);
+    assert_eq!(client.delete_recursive("/parent").await.unwrap_err().code(), ErrorCode::NoAuth);
 }
 
 #[tokio::test]
