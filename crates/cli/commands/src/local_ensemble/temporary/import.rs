@@ -22,7 +22,8 @@ impl Drop for Running {
     }
 }
 
-/// `login` is the super user's, because the ACLs in the file may admit nobody else.
+/// `login` is the super user's, because the ACLs in the file may admit nobody else. Where the
+/// settings name a super user of their own, `OXKEEPER_AUTH` has its login.
 pub(super) async fn run(
     servers: &Servers,
     login: Option<&str>,
@@ -38,7 +39,9 @@ pub(super) async fn run(
         for name in ["JVMFLAGS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"] {
             command.env_remove(name);
         }
-        command.envs(login.map(|login| ("OXKEEPER_AUTH", format!("digest:{login}"))));
+        let auth = login.map(|login| format!("digest:{login}").into());
+        let auth = auth.or_else(|| std::env::var_os("OXKEEPER_AUTH"));
+        command.envs(auth.map(|auth| ("OXKEEPER_AUTH", auth)));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(errors.try_clone()?);
         let mut running = Running(command.spawn()?);
         let status = loop {

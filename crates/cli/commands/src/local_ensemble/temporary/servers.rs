@@ -19,7 +19,7 @@ use crate::local_ensemble::certificates::{Certificates, SETTING, SUPER_USER};
 use crate::local_ensemble::config_file::{ConfigFile, set};
 use crate::local_ensemble::member::{Launch, Member, connect_string, tls_dir};
 
-const DEFAULTS: [(&str, &str); 10] = [
+const DEFAULTS: [(&str, &str); 11] = [
     ("tickTime", "2000"),
     ("initLimit", "10"),
     ("syncLimit", "5"),
@@ -31,6 +31,8 @@ const DEFAULTS: [(&str, &str); 10] = [
     ("forceSync", "no"),
     ("preAllocSize", "256"),
     ("oxkeeper.console", "read-write"),
+    // A test that kills the leader is meant to see a lost connection, whichever server it uses.
+    ("oxkeeper.keepClients", "false"),
     ("standaloneEnabled", "false"),
 ];
 /// Generous, because many tests may start their servers at once.
