@@ -32,6 +32,8 @@
 //! can know whether to retry them. A request is queued when its method is called, not when it is
 //! awaited: see [`Pending`].
 //!
+//! Requests take effect in the order in which they were made, whether or not they are awaited.
+//!
 //! The client reports to `tracing`: a new connection at INFO, a failed one and the end of the session
 //! at WARN, and each attempt to connect at DEBUG. No event has a password or the data of a node.
 //!

@@ -4,6 +4,9 @@
 //! used: an outage that takes down the leader often takes down DNS too, just when the other servers
 //! must find each other.
 //!
+//! Invariant: servers that have met need no name server to elect a leader, unless they authenticate
+//! with Kerberos.
+//!
 //! Source: `MultipleAddresses.recreateSocketAddress`.
 
 use std::collections::BTreeMap;

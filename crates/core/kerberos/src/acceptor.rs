@@ -1,4 +1,6 @@
 //! The service's side of the AP exchange (RFC 4121, section 4.1; RFC 4120, section 3.2).
+//!
+//! Invariant: a replayed authenticator, or a ticket for another service, is rejected.
 
 use std::sync::{Mutex, PoisonError};
 

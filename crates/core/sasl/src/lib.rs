@@ -10,6 +10,8 @@
 //! | [`AuthToLocal`] | maps principals to ACL ids |
 //! | [`LoginConfig`] | a parsed JAAS file |
 //! | [`Users`], [`Credentials`], [`KerberosLogin`] | the settings in one of its sections |
+//!
+//! Invariant: a failed authentication leaves no state for the next one.
 
 #[cfg(feature = "kerberos")]
 mod auth_to_local;

@@ -9,6 +9,9 @@
 //! ```
 //!
 //! The learner sees proposals and commits in their order, as over a slow connection.
+//!
+//! Invariant: the backlog in memory stays within a few MiB, except during a reconfiguration. The
+//! rest waits in the leader's log.
 
 use std::collections::VecDeque;
 

@@ -7,6 +7,11 @@
 //! ```
 //!
 //! The vote of a server that is neither intact nor new counts only when every voter is present.
+//!
+//! Such a server then votes for the best history among them. If it votes only in a proposed server
+//! list, it waits for the voters of both lists. A new server counts only among other new ones.
+//!
+//! Invariant: an accepted epoch survives every repair.
 
 use proto::{ServerId, Zxid};
 use thiserror::Error;

@@ -1,4 +1,7 @@
 //! An index of the log in memory, so that a leader plans a synchronization without reading files.
+//!
+//! Invariant: what a learner needs is known from this index, epoch by epoch, and the files are
+//! checked against it. If they lack any of it, the learner gets a new snapshot.
 
 use std::collections::VecDeque;
 

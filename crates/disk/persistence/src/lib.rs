@@ -7,6 +7,9 @@
 //! simulator, which stops it anywhere.
 //!
 //! Invariant: a command is reported as done only when a power loss cannot undo it.
+//!
+//! An epoch takes one flush, of the state file. Java's epoch files are copies, and are synced in
+//! the background.
 
 mod accept_loss;
 mod disk;

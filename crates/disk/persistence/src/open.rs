@@ -3,6 +3,9 @@
 //! Damage ends a standalone server. A member starts without a vote instead, and leaves the files
 //! as they are until a leader's history replaces them. If only the end of its log is missing, it is
 //! unsure, and the rest of its history competes.
+//!
+//! Invariant: an error about damage names the file, the offset and the next step. Committed history
+//! is never replaced without an ERROR line and a copy.
 
 use proto::Zxid;
 use storage::{Condition, EpochError, Epochs, RecoveryError, State};

@@ -1,5 +1,10 @@
 //! `oxkeeper.state`: a record of what a server has had on disk, to distinguish damage from a crash.
 //!
+//! Invariant: a history that ends before the durable zxid in this file is damage, not a torn tail.
+//! That zxid is raised twice a second, never with a write, and lowered before any truncation. A
+//! member goes on without the lost end, as an unsure voter. A standalone server goes on only in a
+//! copy of a running one (`binding.rs`).
+//!
 //! The file lies beside the snapshots; Java ignores it. It has two slots that are overwritten in
 //! turn, each with a sequence number and a CRC-32: a write needs no free space, and a torn one
 //! leaves the other slot.

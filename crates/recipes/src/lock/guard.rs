@@ -9,6 +9,9 @@
 //!
 //! The heartbeat is a transaction. Pings and reads would not do: a server that is cut off from the
 //! leader keeps answering them while the leader expires the session.
+//!
+//! Invariant: a holder learns by its own clock that it may have lost the lock, before its session
+//! can expire.
 
 use std::time::{Duration, Instant};
 

@@ -1,3 +1,5 @@
+//! Lets a learner read its leader's history only as fast as its own disk takes it.
+
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 

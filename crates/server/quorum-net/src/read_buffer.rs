@@ -1,3 +1,7 @@
+//! Packets point into the buffer that they were read into.
+//!
+//! Invariant: a connection shares at most 1 MiB of buffers in this way.
+
 use std::ops::{Deref, Range};
 
 use bytes::{Bytes, BytesMut};

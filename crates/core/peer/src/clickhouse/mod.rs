@@ -2,6 +2,8 @@
 //!
 //! Its writes become ordinary transactions (`writes.rs`), from which the client's server makes the
 //! reply (`replies.rs`). Only the leader and that server need to know the dialect (`forward.rs`).
+//!
+//! A write travels to the leader as a multi, which a leader without the dialect refuses.
 
 mod forward;
 mod list;

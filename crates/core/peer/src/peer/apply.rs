@@ -1,4 +1,7 @@
 //! Wires up what follows a commit: the change of the tree, replies, read barriers and snapshots.
+//!
+//! Invariant: what a quorum has logged is applied at once, even if the local disk lags. A role
+//! ends, and a snapshot begins, only when the disk has caught up.
 
 use proto::{Id, OpCode, SessionId, Txn, TxnRecord, Zxid, planted};
 use tree::{Applied, DataTree, Watches};

@@ -1,4 +1,7 @@
 //! Wires up the life of a session: its handshake, its reconnects, its activity and its end.
+//!
+//! Invariant: a connected session expires only after its I/O thread was asked for its last
+//! activity. A leader that was paused asks its followers first (`sessions/expiry_grace.rs`).
 
 use proto::jute::Put;
 use proto::{ConnectResponse, OpCode, Request, SessionId, Txn, TxnRecord, Zxid, planted, session};

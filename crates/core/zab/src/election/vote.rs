@@ -1,4 +1,6 @@
 //! Votes, and the order in which they rank.
+//!
+//! Invariant: all servers rank candidates in this one order.
 
 use proto::{ServerId, Zxid, planted};
 

@@ -3,6 +3,8 @@
 //! Invariant: a sync is answered after the commits that it has to see, and before that of any
 //! later proposal. A Java learner matches the answers to all its clients by that order alone. No proposal
 //! waits for a sync, and no commit does: a quorum for a later proposal confirms the sync too.
+//!
+//! A sync has to see all earlier proposals, except the reconnects of other sessions.
 
 use proto::{ServerId, Zxid, planted};
 

@@ -6,6 +6,8 @@
 //!
 //! Invariant: the leader commits such a transaction before it confirms a read barrier or a sync, and
 //! before it synchronizes a learner that may have applied it.
+//!
+//! The log of a follower that connects again counts as its ACK.
 
 use proto::{ServerId, Zxid, planted};
 

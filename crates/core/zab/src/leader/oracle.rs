@@ -1,4 +1,6 @@
 //! Leading as one of two voters while the oracle grants it.
+//!
+//! Invariant: two servers that lead alone never begin the same epoch.
 
 use proto::ServerId;
 

@@ -9,6 +9,8 @@
 //! The order at NEWLEADER is essential: the history is made durable, then the current epoch, then
 //! the ACK is sent. Nothing received is applied before the leader is established.
 //!
+//! The leader shows that it is established by UPTODATE, or by a commit in its own epoch.
+//!
 //! Source: `Learner`, `Follower`, `Observer`.
 
 mod configuration;

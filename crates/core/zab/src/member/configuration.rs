@@ -1,4 +1,6 @@
 //! Dynamic reconfiguration in a member, which alone owns the configuration.
+//!
+//! Invariant: without `reconfigEnabled`, the server list never changes.
 
 use std::borrow::Cow;
 

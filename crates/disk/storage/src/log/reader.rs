@@ -1,3 +1,9 @@
+//! Reads the records of a transaction log.
+//!
+//! Invariant: only the file decides whether a record is valid, so no reader has a size limit. None
+//! takes more than 8 MiB for a length before a checksum has confirmed it or, in a stream, the bytes
+//! have arrived.
+
 use std::io;
 use std::path::{Path, PathBuf};
 

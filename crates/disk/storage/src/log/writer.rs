@@ -1,3 +1,7 @@
+//! Appends to the transaction log.
+//!
+//! Invariant: after a failed write or sync, nothing is appended to that file again.
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

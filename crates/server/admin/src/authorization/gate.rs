@@ -1,6 +1,8 @@
 //! Holds every request to what its route has declared, before its body is read.
 //!
 //! Invariant: no handler checks a capability that its route could declare.
+//!
+//! Invariant: a route without a declaration is refused.
 
 use std::io;
 use std::sync::Arc;

@@ -1,4 +1,6 @@
 //! Knows which logs and snapshots are being read, so that a purge leaves what follows them.
+//!
+//! Invariant: the disk limit removes no file that is open through this module, and no later one.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
