@@ -1,4 +1,8 @@
 //! A reader-writer lock whose readers mostly write to different cache lines.
+//!
+//! Of the cache lines that another I/O thread may write to, a read without a watch writes only to
+//! one of the eight shards of this lock, once for a connection's turn. A watch also takes the lock
+//! of the watches, and a value of 32 KiB or more a reference count.
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{LockResult, Mutex};
