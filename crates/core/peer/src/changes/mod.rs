@@ -3,6 +3,7 @@
 //! A transaction does not say everything: an update lacks the node's ACL, and the end of a session
 //! may lack its ephemerals. [`resolve`] takes both from the state before the transaction.
 
+mod audience;
 mod recording;
 mod replay;
 #[cfg(test)]
@@ -18,6 +19,7 @@ use proto::{
 };
 use tree::{DataTree, NodeId, NodeRef};
 
+pub use self::audience::Audience;
 pub(crate) use self::recording::Recorder;
 pub use self::recording::{AppliedTxns, CommitState};
 pub use self::replay::MissedEvents;

@@ -79,8 +79,8 @@ impl<'a> MissedEvents<'a> {
         }
     }
 
-    /// Collects the events of the next change. Every change up to the present must be added, also
-    /// those of ACLs and of unwatched nodes.
+    /// Collects the events of the next change. Every change up to the present must be added for which
+    /// an [`Audience`](super::Audience) names this replay; others have no effect.
     pub fn add(&mut self, change: &Change) {
         let kind = match change.kind {
             ChangeKind::Create { .. } => EventKind::NodeCreated,
@@ -132,6 +132,14 @@ impl<'a> MissedEvents<'a> {
     /// An estimate of the memory that the collected events hold.
     pub fn memory_bytes(&self) -> usize {
         self.frame_bytes + self.events.capacity() * size_of::<Missed<'_>>()
+    }
+
+    pub(super) fn watches_data(&self, path: &str) -> bool {
+        self.data.contains(path) || self.persistent.contains(path)
+    }
+
+    pub(super) fn watches_children(&self, path: &str) -> bool {
+        self.child.contains(path) || self.persistent.contains(path)
     }
 
     /// One event serves all of the client's watches on the path.

@@ -110,6 +110,42 @@ fn a_later_acl_hides_the_past_of_its_own_node_only() {
     assert!(created.is_still_readable("/", &world.tree, &rules, &[]));
 }
 
+fn add_concerning<'a>(
+    audience: &mut Audience<'a>,
+    missed: &mut MissedEvents<'a>,
+    changes: &[Change],
+) {
+    for change in changes {
+        if audience.of(change, |_| missed) == [0] {
+            missed.add(change);
+        }
+    }
+}
+
+#[test]
+fn a_change_concerns_only_the_replays_that_still_watch_it() {
+    let (mut world, rules) = (World::new(), Rules::default());
+    let replays = [
+        [SetWatches { data: vec!["/a".into()], ..SetWatches::default() }],
+        [SetWatches { persistent: vec!["/e".into()], ..SetWatches::default() }],
+        [SetWatches {
+            persistent_recursive: vec!["/".into(), "/a".into()],
+            ..SetWatches::default()
+        }],
+    ];
+    let mut all =
+        Vec::from_iter(replays.iter().map(|batches| MissedEvents::new(batches, &rules, &[])));
+    let mut audience = Audience::new(replays.iter().map(|batches| &batches[..]));
+    world.apply(create("/a", AclList::open(), false));
+    for (txn, expected) in
+        [(set("/a"), &[0, 2][..]), (set("/a"), &[2]), (set_acl("/a", secret()), &[0, 2])]
+    {
+        let change = world.apply(txn).remove(0);
+        assert_eq!(audience.of(&change, |number| &all[number]), expected);
+        expected.iter().for_each(|number| all[*number].add(&change));
+    }
+}
+
 proptest! {
     /// The watch tables are the reference.
     #[test]
@@ -132,9 +168,10 @@ proptest! {
         }
         let batches = [batch];
         let mut missed = MissedEvents::new(&batches, &rules, &[]);
+        let mut audience = Audience::new([&batches[..]].into_iter());
         for (kind, at) in steps {
             if let Some(txn) = world.txn(kind, PATHS[at], AclList::open()) {
-                world.apply(txn).iter().for_each(|change| missed.add(change));
+                add_concerning(&mut audience, &mut missed, &world.apply(txn));
             }
         }
         let mut live = Vec::new();
@@ -176,11 +213,12 @@ proptest! {
             nodes.iter().any(|node| is_within(&event.path, node))
         };
         let (mut missed, mut visible) = (MissedEvents::new(&batches, &rules, &[]), Vec::new());
+        let mut audience = Audience::new([&batches[..]].into_iter());
         for (kind, at, acl) in steps {
             let acl = if acl == 0 { secret() } else { AclList::open() };
             let Some(txn) = world.txn(kind, PATHS[at], acl) else { continue };
             let mut deleted = hidden(&world.tree);
-            world.apply(txn).iter().for_each(|change| missed.add(change));
+            add_concerning(&mut audience, &mut missed, &world.apply(txn));
             deleted.retain(|path| world.tree.find(path).is_none());
             visible.extend(world.events.drain(..).filter(|it| !is_below(it, &hidden(&world.tree))));
             visible.retain(|event| !is_below(event, &deleted));

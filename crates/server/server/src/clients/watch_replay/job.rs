@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use history::Error;
-use peer::changes::MissedEvents;
+use peer::changes::{Audience, MissedEvents};
 use peer::read::{self, Client};
 use peer::{ConnId, OUT_OF_MEMORY};
 use proto::jute::Reader;
@@ -23,7 +23,7 @@ use crate::shared::Shared;
 
 /// The limit of the events of one replay.
 const EVENTS_MAX_BYTES: usize = 8 << 20;
-/// The limit of the memory of all replays of one pass.
+/// The limit of the memory of all replays of one pass. The others wait for the next.
 const PASS_MAX_BYTES: usize = 128 << 20;
 /// A replay may take a third of the session timeout, because pings wait for it, and at most this.
 const DURATION_MAX: Duration = Duration::from_secs(10);
@@ -100,9 +100,17 @@ impl Job {
 struct Running<'a> {
     job: &'a Job,
     batches: &'a [SetWatches<'a>],
+    began: Zxid,
     /// The events up to here are collected.
     position: Zxid,
     missed: MissedEvents<'a>,
+}
+
+/// The jobs of one reading of the history.
+struct Pass<'a> {
+    running: Vec<Running<'a>>,
+    /// Those for whose events there was no room. They begin again.
+    postponed: Vec<Running<'a>>,
 }
 
 pub(super) struct Replayer<'a> {
@@ -110,15 +118,19 @@ pub(super) struct Replayer<'a> {
     pub(super) clients: &'a Clients,
 }
 
-impl Replayer<'_> {
+impl<'a> Replayer<'a> {
     /// Answers every job, with its events if the history has them.
-    pub(super) fn replay(&self, jobs: Vec<Arc<Job>>) {
+    pub(super) fn replay(&self, jobs: &[Arc<Job>]) {
         while self.is_between_leaders() && !jobs.iter().all(|job| job.is_overdue()) {
             thread::sleep(LEADER_POLL);
         }
         let decoded: Vec<_> = jobs.iter().map(|job| job.decode(self.shared)).collect();
-        let mut all = Vec::new();
-        for (job, batches) in jobs.iter().zip(&decoded) {
+        self.replay_decoded(jobs, &decoded);
+    }
+
+    fn replay_decoded(&self, jobs: &'a [Arc<Job>], decoded: &'a [Vec<SetWatches<'a>>]) {
+        let mut waiting = Vec::new();
+        for (job, batches) in jobs.iter().zip(decoded) {
             match job.position(self.shared) {
                 None => self.answer(job, None, &self.shared.tree()),
                 Some(Zxid::ZERO) => self.skip(job, &"the client has seen no zxid"),
@@ -128,15 +140,21 @@ impl Replayer<'_> {
                     self.skip(job, &"the client is ahead of this server");
                 }
                 Some(position) => {
-                    let missed = MissedEvents::new(batches, &self.shared.rules, &job.ids);
-                    all.push(Running { job, batches, position, missed });
+                    waiting.push(self.begin(job, batches, position));
                 }
             }
         }
-        self.catch_up(&mut all);
-        for running in all {
-            self.finish(running);
+        while !waiting.is_empty() {
+            let mut pass = Pass { running: waiting, postponed: Vec::new() };
+            self.catch_up(&mut pass);
+            pass.running.into_iter().for_each(|running| self.finish(running));
+            waiting = pass.postponed;
         }
+    }
+
+    fn begin(&self, job: &'a Job, batches: &'a [SetWatches<'a>], position: Zxid) -> Running<'a> {
+        let missed = MissedEvents::new(batches, &self.shared.rules, &job.ids);
+        Running { job, batches, began: position, position, missed }
     }
 
     fn is_between_leaders(&self) -> bool {
@@ -169,10 +187,11 @@ impl Replayer<'_> {
     }
 
     /// Collects the events up to now. Jobs that cannot get all of theirs are skipped and removed.
-    fn catch_up(&self, all: &mut Vec<Running<'_>>) {
-        while let Err((failed, error)) = self.read(all) {
+    fn catch_up(&self, pass: &mut Pass<'a>) {
+        while let Err((failed, error)) = self.read(pass) {
             let usable = if let Error::Purged { oldest, .. } = error { oldest } else { failed };
-            for running in all
+            for running in pass
+                .running
                 .extract_if(.., |running| running.position <= failed || running.position < usable)
             {
                 self.fail(running.job, &error);
@@ -182,31 +201,31 @@ impl Replayer<'_> {
 
     /// Adds the changes up to now to each job. An error comes with the position that cannot be read
     /// from.
-    fn read(&self, all: &mut Vec<Running<'_>>) -> Result<(), (Zxid, Error)> {
-        let Some(first) = all.iter().map(|running| running.position).min() else { return Ok(()) };
+    fn read(&self, pass: &mut Pass<'a>) -> Result<(), (Zxid, Error)> {
+        let positions = pass.running.iter().map(|running| running.position);
+        let Some(first) = positions.min() else { return Ok(()) };
         let history = &self.shared.history;
         let mut reader = history.changes(first, "/").map_err(|error| (first, error))?;
         let limit = history.applied().map_err(|error| (first, error))?;
+        // It names the jobs by their places, so it is built again when some have left.
+        let mut audience = None;
         loop {
-            let mut total = 0;
-            let is_too_much = |running: &mut Running<'_>| {
-                let bytes = running.missed.memory_bytes();
-                let fits = running.missed.frame_bytes() <= EVENTS_MAX_BYTES
-                    && total + bytes <= PASS_MAX_BYTES;
-                total += if fits { bytes } else { 0 };
-                !fits || running.job.is_overdue()
-            };
-            for running in all.extract_if(.., is_too_much) {
-                self.skip(running.job, &"there are too many");
+            if self.make_room(pass) {
+                audience = None;
             }
+            let all = &mut pass.running;
             if all.is_empty() || reader.position() >= limit {
                 return Ok(());
             }
+            let audience = audience
+                .get_or_insert_with(|| Audience::new(all.iter().map(|running| running.batches)));
             let has_read = reader.read(limit, &mut |changes| {
                 for change in changes {
-                    let behind =
-                        all.iter_mut().filter(|running| running.position < change.header.zxid);
-                    behind.for_each(|running| running.missed.add(change));
+                    for &place in audience.of(change, |place| &all[place].missed) {
+                        if all[place].position < change.header.zxid {
+                            all[place].missed.add(change);
+                        }
+                    }
                 }
             });
             if !has_read.map_err(|error| (reader.position(), error))? {
@@ -217,12 +236,33 @@ impl Replayer<'_> {
         }
     }
 
+    /// Skips the jobs that exceed their own limits, and postpones those beyond the limit of the pass.
+    /// Returns whether any has left.
+    fn make_room(&self, pass: &mut Pass<'a>) -> bool {
+        let before = pass.running.len();
+        let is_too_much = |running: &mut Running<'_>| {
+            running.missed.frame_bytes() > EVENTS_MAX_BYTES || running.job.is_overdue()
+        };
+        for running in pass.running.extract_if(.., is_too_much) {
+            self.skip(running.job, &"there are too many");
+        }
+        let mut total = 0;
+        let lacks_room = |running: &mut Running<'_>| {
+            let is_full = total >= PASS_MAX_BYTES;
+            total += running.missed.memory_bytes();
+            is_full
+        };
+        let postponed = pass.running.extract_if(.., lacks_room);
+        pass.postponed.extend(postponed.map(|it| self.begin(it.job, it.batches, it.began)));
+        pass.running.len() < before
+    }
+
     /// Collects a job's last events and answers it. Only what was applied since the last read is
     /// read under the tree's lock.
-    fn finish(&self, running: Running<'_>) {
-        let mut one = vec![running];
+    fn finish(&self, running: Running<'a>) {
+        let mut one = Pass { running: vec![running], postponed: Vec::new() };
         self.catch_up(&mut one);
-        let Some(mut running) = one.pop() else { return };
+        let Some(mut running) = one.running.pop() else { return };
         let history = &self.shared.history;
         let reader = history.changes(running.position, "/");
         let tree = self.shared.tree();

@@ -17,7 +17,7 @@ const QUIET: Duration = Duration::from_millis(50);
 /// How often an idle thread checks whether the server stops.
 const IDLE_CHECK: Duration = Duration::from_secs(1);
 
-/// Collects requests into jobs, replays those that memory covers, and ends those that are overdue.
+/// Collects requests into jobs, replays those that memory covers in one pass, and ends those that are overdue.
 pub(crate) fn run_from_memory(shared: &Shared, clients: &Clients) {
     let Some(replay) = &clients.watch_replay else { return };
     let replayer = Replayer { shared, clients };
@@ -39,6 +39,7 @@ pub(crate) fn run_from_memory(shared: &Shared, clients: &Clients) {
             *due <= now && !delegated.contains_key(conn)
         };
         let due: Vec<_> = collecting.extract_if(.., is_due).collect();
+        let mut recent = Vec::new();
         for (conn, (_, job)) in due {
             let job = Arc::new(job);
             match job.position(shared) {
@@ -46,9 +47,10 @@ pub(crate) fn run_from_memory(shared: &Shared, clients: &Clients) {
                     delegated.insert(conn, job.clone());
                     replay.old.push(job);
                 }
-                _ => replayer.replay(vec![job]),
+                _ => recent.push(job),
             }
         }
+        replayer.replay(&recent);
     }
 }
 
@@ -58,7 +60,7 @@ pub(crate) fn run_from_files(shared: &Shared, clients: &Clients) {
     while !shared.status.is_stopping() {
         let mut jobs = Vec::new();
         replay.old.take(&mut jobs, Some(Instant::now() + IDLE_CHECK));
-        Replayer { shared, clients }.replay(jobs);
+        Replayer { shared, clients }.replay(&jobs);
     }
 }
 
