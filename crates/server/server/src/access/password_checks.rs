@@ -1,4 +1,4 @@
-//! Compares logins with the stored passwords of users, on one thread, and remembers the results.
+//! Compares logins with the stored passwords of users, on threads of their own, and remembers the results.
 //!
 //! Invariant: an address has one login of a user in the queue at a time, and gets no answer for that
 //! user meanwhile, not even a remembered one. So a guesser learns nothing from the timing.
@@ -46,9 +46,12 @@ pub(crate) struct PasswordChecks {
 
 #[derive(Debug, Default)]
 struct State {
-    /// The logins that wait for a hash. The first is being hashed.
+    /// The logins that wait for a hash.
     queue: VecDeque<(Source, Login, Password)>,
+    /// The senders of those, and of the logins that are being hashed.
     busy: HashSet<Source, RandomState>,
+    /// The passwords that a thread is comparing. Its result may decide the other logins of that user.
+    hashing: HashSet<Salt, RandomState>,
     /// The right login of each password, once it was seen. There is only one, so all others are
     /// then known to be wrong.
     right: HashMap<Salt, Login, RandomState>,
@@ -56,6 +59,11 @@ struct State {
 }
 
 impl State {
+    /// The place in the queue of the first login whose password no thread is comparing.
+    fn next(&self) -> Option<usize> {
+        self.queue.iter().position(|(_, _, password)| !self.hashing.contains(&password.salt))
+    }
+
     fn result(&self, login: &Login, password: &Password) -> Option<bool> {
         match self.right.get(&password.salt) {
             Some(right) => Some(right == login),
@@ -102,12 +110,12 @@ impl PasswordChecks {
         right.map_or(Verdict::Wrong, |password| Verdict::Right(password.id(login.user())))
     }
 
-    /// The body of the thread. It calls `checked` after each result.
+    /// The body of each thread. It calls `checked` after each result.
     pub(crate) fn run(&self, status: &Status, checked: impl Fn()) {
         while !status.is_stopping() {
             let waited = self
                 .queued
-                .wait_timeout_while(self.lock(), IDLE_CHECK, |state| state.queue.is_empty());
+                .wait_timeout_while(self.lock(), IDLE_CHECK, |state| state.next().is_none());
             drop(waited);
             if self.hash_next() {
                 checked();
@@ -115,16 +123,18 @@ impl PasswordChecks {
         }
     }
 
-    /// Hashes the first login of the queue. Returns false if there is none.
+    /// Hashes the next login of the queue. Returns false if there is none.
     fn hash_next(&self) -> bool {
-        let state = self.lock();
-        let Some((source, login, password)) = state.queue.front().cloned() else { return false };
+        let mut state = self.lock();
+        let next = state.next().and_then(|place| state.queue.remove(place));
+        let Some((source, login, password)) = next else { return false };
+        state.hashing.insert(password.salt);
         let known = state.result(&login, &password);
         drop(state);
         let is_right = known.unwrap_or_else(|| password.matches(&login));
         let mut state = self.lock();
         state.remember(login, &password, is_right);
-        state.queue.pop_front();
+        state.hashing.remove(&password.salt);
         state.busy.remove(&source);
         true
     }

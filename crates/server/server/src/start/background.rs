@@ -73,14 +73,20 @@ pub(super) fn spawn_load_reports(
     spawn("load reports", move || serve_load_reports(&shared, &clients)).map(drop)
 }
 
+const PASSWORD_THREADS_MAX: usize = 8;
+
 pub(super) fn spawn_password_checks(
     shared: &Arc<Shared>,
     clients: &Arc<Clients>,
 ) -> Result<(), StartError> {
-    let shared = shared.clone();
-    let clients = clients.clone();
-    let checked = move || clients.broadcast(|| IoMessage::PasswordChecked);
-    spawn("passwords", move || shared.password_checks.run(&shared.status, checked)).map(drop)
+    // With more than two processors, half of them stay free for the requests.
+    let processors = thread::available_parallelism().map_or(1, usize::from);
+    for _ in 0..(processors / 2).clamp(2, PASSWORD_THREADS_MAX).min(processors) {
+        let (shared, clients) = (shared.clone(), clients.clone());
+        let checked = move || clients.broadcast(|| IoMessage::PasswordChecked);
+        spawn("passwords", move || shared.password_checks.run(&shared.status, checked))?;
+    }
+    Ok(())
 }
 
 pub(super) fn spawn_tls_reload(shared: &Shared, clients: &Arc<Clients>) -> Result<(), StartError> {
