@@ -140,6 +140,7 @@ fn translations_show_the_same_commands_and_output() {
         "guide/ensembles",
         "guide/members",
         "guide/troubleshooting",
+        "guide/without-quorum",
         "reference/ensembles",
     ] {
         let (english, chinese) = (format!("{topic}.md"), format!("{topic}.zh.md"));
