@@ -283,6 +283,23 @@ impl DataTree {
         self.owners.ephemerals(session).map(NodeId).for_each(|id| visit(paths.get(id), id));
     }
 
+    /// Visits at most `count` ephemerals of any session. Returns a cursor behind them that stays valid when
+    /// the tree changes, or `None` at the end.
+    pub fn next_ephemerals(
+        &self,
+        from: EphemeralCursor,
+        count: usize,
+        mut visit: impl FnMut(SessionId, &str),
+    ) -> Option<EphemeralCursor> {
+        let mut paths = Paths::new(self);
+        let mut cursor = None;
+        for (id, next) in self.owners.all_ephemerals(from).take(count) {
+            visit(SessionId(self.arena[id].owner()), paths.get(NodeId(id)));
+            cursor = Some(next);
+        }
+        cursor
+    }
+
     /// The parent of each ephemeral, with a cursor behind it that stays valid when the tree changes.
     pub fn ephemeral_parents(
         &self,

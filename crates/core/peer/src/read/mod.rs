@@ -431,15 +431,16 @@ impl<'a> Read<'a> {
             Some(prefix) if !matches!(java_trim(prefix), "" | "/") => prefix,
             _ => "",
         };
-        let mut paths = Vec::new();
+        // The tree is locked meanwhile, so the paths are neither collected nor sorted.
+        let (count_at, mut count) = (out.len(), 0_i32);
+        out.put_i32(count);
         self.tree.each_ephemeral(self.client.session, |path, _| {
             if path.starts_with(prefix) {
-                paths.push(path.to_owned());
+                out.put_string(Some(path));
+                count += 1;
             }
         });
-        paths.sort_unstable();
-        out.put_count(Some(paths.len()));
-        paths.iter().for_each(|path| out.put_string(Some(path)));
+        out[count_at..][..size_of::<i32>()].copy_from_slice(&count.to_be_bytes());
     }
 
     fn who_am_i(&self, out: &mut Vec<u8>) {

@@ -90,13 +90,11 @@ pub(super) fn dump(request: &CommandRequest<'_>, memory: &mut Reservation) -> Li
     memory.grow(
         expiry.iter().flatten().map(|bucket| bucket.sessions.len()).sum::<usize>() * item_bytes(""),
     )?;
-    let owners = Vec::from_iter(request.server.tree().sessions_with_ephemerals());
-    for session in owners {
-        let mut bytes = item_bytes("");
-        let measure = |path: &str, _| bytes += size_of::<String>() + path.len() + item_bytes(path);
-        request.server.tree().each_ephemeral(session, measure);
-        memory.grow(bytes)?;
-    }
+    let mut bytes = request.server.tree().sessions_with_ephemerals().count() * item_bytes("");
+    request
+        .server
+        .each_ephemeral(|_, path| bytes += size_of::<String>() + path.len() + item_bytes(path));
+    memory.grow(bytes)?;
     let ephemerals = request.server.list_ephemerals();
     let mut fields = in_both_notations("expiry_time_to_session_ids", |notation| {
         let buckets = expiry.iter().flatten();

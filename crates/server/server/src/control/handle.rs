@@ -1,5 +1,6 @@
 //! The interface through which the admin server and the four-letter words access a server.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
@@ -16,7 +17,7 @@ use peer::auth::Rules;
 use peer::{Input, Peer};
 use proto::{SessionId, Zxid};
 use tls::rustls::ClientConfig;
-use tree::{DataTree, WatchListing, WatchSummary, Watches};
+use tree::{DataTree, EphemeralCursor, WatchListing, WatchSummary, Watches};
 
 use super::member_tls::MemberTls;
 use super::monitoring::figures::Figures;
@@ -42,6 +43,8 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// Lets a waiting thread take the lock between two steps of a listing.
 const STEP_PAUSE: Duration = Duration::from_micros(100);
+/// How many ephemerals a listing reads in one step.
+const STEP_EPHEMERALS: usize = 4096;
 /// Java's `ZooTrace` starts with client requests, server packets, sessions and warnings.
 const TRACE_MASK: i64 = 306;
 
@@ -285,10 +288,29 @@ impl ServerHandle {
         listing
     }
 
-    /// The ephemerals of each session. The tree is locked for one session at a time.
-    pub fn list_ephemerals(&self) -> Vec<(SessionId, Vec<String>)> {
-        let sessions: Vec<_> = self.tree().sessions_with_ephemerals().collect();
-        sessions.into_iter().map(|id| (id, self.tree().ephemerals(id).collect())).collect()
+    /// Visits all ephemerals. The tree is locked for a few of them at a time.
+    pub fn each_ephemeral(&self, mut visit: impl FnMut(SessionId, &str)) {
+        let mut step = |from| self.tree().next_ephemerals(from, STEP_EPHEMERALS, &mut visit);
+        let mut cursor = EphemeralCursor::default();
+        while let Some(next) = step(cursor) {
+            cursor = next;
+            std::thread::sleep(STEP_PAUSE);
+        }
+    }
+
+    /// The sorted ephemerals of each session.
+    pub fn list_ephemerals(&self) -> BTreeMap<SessionId, Vec<String>> {
+        let sessions = Vec::from_iter(self.tree().sessions_with_ephemerals());
+        let mut listed = BTreeMap::from_iter(sessions.into_iter().map(|id| (id, Vec::new())));
+        self.each_ephemeral(|session, path| {
+            listed.entry(session).or_default().push(path.to_owned())
+        });
+        for paths in listed.values_mut() {
+            paths.sort_unstable();
+            // A node that is created again between two steps may be visited twice.
+            paths.dedup();
+        }
+        listed
     }
 
     pub fn load_report(&self, query: &Query) -> Report {
