@@ -6,7 +6,7 @@ use proto::ServerId;
 use super::Output;
 use super::machine::{Member, Role};
 use crate::disk::DiskCommand;
-use crate::integrity::EnsembleId;
+use crate::integrity::{EnsembleId, Integrity};
 use crate::{Epoch, Recovery};
 
 impl Member {
@@ -20,11 +20,11 @@ impl Member {
         EnsembleId::confirmed(self.own_ensemble())
     }
 
-    /// The id to assign as a leader if no learner has one; 0 for none. A history that has had a
-    /// leader gets one only if no server has an older one, which would then count as foreign.
+    /// The id to assign as a leader if no learner has one; 0 for none. An ensemble that has
+    /// run before gets one only if no server has an older one, which would then count as foreign.
     pub(super) fn new_ensemble_id(&self) -> u64 {
         let voters = self.quorums.voters();
-        if self.current_epoch() == Epoch::ZERO {
+        if self.current_epoch() == Epoch::ZERO || self.integrity() == Integrity::New {
             return self.settings.new_ensemble_id;
         }
         let has_none = |server: ServerId| server == self.me || self.without_id.contains(&server);
