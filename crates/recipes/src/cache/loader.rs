@@ -13,7 +13,7 @@ use crate::node::{self, join};
 use crate::retry::{IN_FLIGHT_MAX, retry, watch_event};
 use crate::{ClientSource, Error};
 
-/// If nodes keep changing while they are read, the copy is published after this time anyway.
+/// If nodes have kept changing while they were read for this long, each pass is published anyway.
 const SETTLE_MAX: Duration = Duration::from_secs(2);
 
 /// Which nodes a cache holds.
@@ -42,6 +42,7 @@ pub(super) async fn run(source: ClientSource, scope: Scope, sender: watch::Sende
             stale: BTreeSet::from([scope.root.clone()]),
             unpublished,
             latest: Zxid::ZERO,
+            unsettled_since: None,
         };
         let Err(error) = loader.follow(&sender).await;
         if let Err(error) = source.recover(&client, error).await {
@@ -62,6 +63,8 @@ struct Loader<'a> {
     unpublished: Nodes,
     /// The latest transaction that `unpublished` may show.
     latest: Zxid,
+    /// Since when no pass of this connection has found a state that the subtree has had.
+    unsettled_since: Option<Instant>,
 }
 
 /// What the reads of a node have found.
@@ -75,66 +78,97 @@ impl Loader<'_> {
     async fn follow(mut self, sender: &watch::Sender<Published>) -> Result<Infallible, Error> {
         node::sync(&self.client, &self.scope.root).await?;
         loop {
-            self.settle().await?;
+            if self.pass().await? {
+                self.unsettled_since = None;
+            } else if self.unsettled_since.get_or_insert_with(Instant::now).elapsed() < SETTLE_MAX {
+                continue;
+            }
             let nodes = std::mem::take(&mut self.unpublished);
             sender.send_if_modified(|published| published.update(nodes));
             self.latest = Zxid::ZERO;
             if self.stale.is_empty() {
                 self.stale.insert(watch_event(&self.client, &mut self.watcher).await?);
+                self.take_events();
             }
         }
     }
 
-    /// Reads until all outstanding events are later than what was read. An event precedes every reply
-    /// that shows its change, so the copy is then a state that the subtree has had.
-    async fn settle(&mut self) -> Result<(), Error> {
-        let mut first_pass_ended = None;
-        loop {
-            while !self.stale.is_empty() {
-                self.read_batch().await?;
-            }
-            let mut is_consistent = true;
-            while let Some(event) = self.watcher.try_next() {
-                // An event without a zxid has -1.
-                let (path, zxid) = match event {
-                    Event::Node { path, zxid, .. } => (path, zxid),
-                    Event::Unwatched { path, .. } => (path, Zxid::ZERO),
-                    _ => continue,
-                };
-                is_consistent &= zxid > self.latest;
-                self.stale.insert(path);
-            }
-            let since = first_pass_ended.get_or_insert_with(Instant::now);
-            if is_consistent || since.elapsed() >= SETTLE_MAX {
-                return Ok(());
-            }
+    /// Reads the stale nodes and their new descendants. Returns whether the copy is now a state that the
+    /// subtree has had: an event precedes every reply that shows its change, so that holds if all
+    /// outstanding events are later than what was read.
+    async fn pass(&mut self) -> Result<bool, Error> {
+        let mut missing = Vec::new();
+        while !self.stale.is_empty() {
+            missing.extend(self.read_batch().await?);
         }
+        for path in missing {
+            self.on_missing(path).await?;
+        }
+        let is_complete = self.stale.is_empty();
+        Ok(self.take_events() && is_complete)
     }
 
-    async fn read_batch(&mut self) -> Result<(), Error> {
+    /// Marks the nodes of all outstanding events, and returns whether those are later than `latest`.
+    fn take_events(&mut self) -> bool {
+        let mut are_later = true;
+        while let Some(event) = self.watcher.try_next() {
+            // An event without a zxid has -1.
+            let (path, zxid) = match event {
+                Event::Node { path, zxid, .. } => (path, zxid),
+                Event::Unwatched { path, .. } => (path, Zxid::ZERO),
+                _ => {
+                    self.unsettled_since = None;
+                    continue;
+                }
+            };
+            are_later &= zxid > self.latest;
+            self.stale.insert(path);
+        }
+        are_later
+    }
+
+    /// Returns the nodes that are missing.
+    async fn read_batch(&mut self) -> Result<Vec<String>, Error> {
         let paths =
             Vec::from_iter(std::iter::from_fn(|| self.stale.pop_first()).take(IN_FLIGHT_MAX));
         let all_found = retry(&self.client, || self.read(&paths)).await?;
+        let mut missing = Vec::new();
         for (path, found) in paths.into_iter().zip(all_found) {
-            let Found::Node { node, names, latest } = found else {
-                self.watched.remove(&path);
-                self.unpublished.insert(path.clone(), None);
-                if let Found::Missing = found {
-                    self.on_missing(path).await?;
+            match found {
+                Found::Node { node, names, latest } if self.has_parent(&path) => {
+                    let children = names.iter().map(|name| join(&path, name));
+                    let is_new =
+                        |child: &String| !self.watched.contains(child) && child != "/zookeeper";
+                    self.stale.extend(children.filter(is_new));
+                    self.latest = self.latest.max(latest);
+                    self.watched.insert(path.clone());
+                    self.unpublished.insert(path, Some(node));
                 }
-                continue;
-            };
-            let children = names.iter().map(|name| join(&path, name));
-            let is_new = |child: &String| !self.watched.contains(child) && child != "/zookeeper";
-            self.stale.extend(children.filter(is_new));
-            self.latest = self.latest.max(latest);
-            self.watched.insert(path.clone());
-            self.unpublished.insert(path, Some(node));
+                // Its descendants need no attention: each has its own watch.
+                Found::Missing => {
+                    self.watched.remove(&path);
+                    self.unpublished.insert(path.clone(), None);
+                    missing.push(path);
+                }
+                Found::Node { .. } | Found::Unreadable => self.leave_out(&path),
+            }
         }
-        Ok(())
+        Ok(missing)
     }
 
-    /// Descendants need no attention: each has its own watch.
+    fn has_parent(&self, path: &str) -> bool {
+        path == self.scope.root
+            || node::parent(path).is_some_and(|parent| self.watched.contains(parent))
+    }
+
+    /// Removes a subtree that cannot be reached from the root. A listing of its parent finds it again.
+    fn leave_out(&mut self, top: &str) {
+        if self.watched.contains(top) {
+            let below = self.watched.extract_if(|path| proto::path::is_within(path, top));
+            self.unpublished.extend(below.map(|path| (path, None)));
+        }
+    }
+
     async fn on_missing(&mut self, path: String) -> Result<(), Error> {
         if path != self.scope.root {
             // The parent shows when the node was deleted, and may have listed a new one of this name.

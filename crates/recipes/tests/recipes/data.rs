@@ -115,15 +115,23 @@ async fn a_cache_says_what_has_changed() {
 async fn a_cache_of_readable_nodes_goes_on_beside_a_protected_one() {
     let server = server();
     let client = connect(&server).await;
-    let closed = vec![Acl { perms: perms::ALL, id: Id::new("ip", "192.0.2.1") }];
+    let closed = AclList::from(vec![Acl { perms: perms::ALL, id: Id::new("ip", "192.0.2.1") }]);
     client.create("/c", "").await.unwrap();
-    client.create("/c/closed", NewNode::from("").acl(AclList::from(closed))).await.unwrap();
+    client.create("/c/closed", NewNode::from("").acl(closed.clone())).await.unwrap();
     assert!(TreeCache::start(&client, "/c").await.is_err());
     let mut cache = TreeCache::of_readable(&client, "/c").await.unwrap();
     assert_eq!(soon(cache.changes()).await.unwrap().len(), 1);
     client.create("/c/open", "").await.unwrap();
     let changes = soon(cache.changes()).await.unwrap();
     assert!(matches!(&changes[..], [Change::Created { path, .. }] if path == "/c/open"));
+    client.create("/c/open/below", "").await.unwrap();
+    soon(cache.changes()).await.unwrap();
+    // The event of the write is sent before the node is closed, and the read comes after that.
+    let (written, closing) =
+        (client.set("/c/open", b"new", None), client.set_acl("/c/open", &closed, None));
+    tokio::try_join!(written, closing).unwrap();
+    assert_eq!(soon(cache.changes()).await.unwrap().len(), 2);
+    assert_eq!(cache.snapshot().len(), 1);
 }
 
 #[tokio::test]
