@@ -25,6 +25,12 @@ pub(super) async fn caller(client: &Client) -> Result<Id, Error> {
     Ok(address.cloned().unwrap_or_else(|| Id::new("auth", "")))
 }
 
+/// The error of [`replace`] if it has closed a node.
+pub(super) const CLOSED: ErrorCode = ErrorCode::RuntimeInconsistency;
+/// What then follows the node's path in a warning.
+pub(super) const CLOSED_WARNING: &str = "was replaced by another client at the last moment, and has lost \
+ that client's ACL; it admits only you until you set one";
+
 /// As [`replace_acl`]. Under a leader without guards the write may reach a later node of that name,
 /// whose own ACL is then unknown. That node is closed to all but the caller, so that it opens to nobody.
 pub(super) async fn replace(
@@ -36,8 +42,9 @@ pub(super) async fn replace(
     let outcome = replace_acl(client, path, seen, acl).await;
     if outcome.as_ref().is_err_and(|error| error.code() == ErrorCode::DataInconsistency) {
         let closed = vec![Acl { perms: perms::ALL, id: caller(client).await? }].into();
-        // The caller reports the node either way.
-        let _ = client.set_acl(path, &closed, Some(seen.aversion.wrapping_add(1))).await;
+        if client.set_acl(path, &closed, Some(seen.aversion.wrapping_add(1))).await.is_ok() {
+            return Err(Error::new(CLOSED).at(path));
+        }
     }
     outcome
 }
@@ -46,6 +53,13 @@ pub(super) async fn replace(
 pub(super) fn temporary(acl: &AclList, caller: &Id, aversion: i32) -> AclList {
     let added = [Acl { perms: perms::ALL, id: caller.clone() }, mark(aversion)];
     [acl.entries(), &added].concat().into()
+}
+
+/// The same temporary ACL for the version after `aversion`.
+pub(super) fn renewed(acl: &AclList, aversion: i32) -> AclList {
+    let renew =
+        |entry: &Acl| if *entry == mark(aversion) { mark(aversion + 1) } else { entry.clone() };
+    Vec::from_iter(acl.entries().iter().map(renew)).into()
 }
 
 /// Allows what both ACLs allow.

@@ -251,7 +251,10 @@ impl<'a> Writer<'a> {
                 matches!(action, Action::Overwrite { .. }) && self.kept.contains(index);
             needs_final_acl(plan, *index) && !is_untouched
         };
-        let finish = |(_, node, _)| async move { (node, finish_acl(client, node).await) };
+        let is_unguarded =
+            plan.nodes().any(|it| is_due(&it)) && !subtree::are_guards_known(client).await?;
+        let finish =
+            |(_, node, _)| async move { (node, finish_acl(client, node, is_unguarded).await) };
         let mut outcomes =
             stream::iter(plan.nodes().filter(is_due)).map(finish).buffered(ACLS_IN_FLIGHT);
         while let Some((node, outcome)) = outcomes.next().await {
@@ -260,6 +263,13 @@ impl<'a> Writer<'a> {
                 Ok(()) | Err((ErrorCode::NoNode, _)) => progress.add(1),
                 Err((ErrorCode::BadVersion | ErrorCode::DataInconsistency, _)) => {
                     self.warnings.push(acl_left_warning(node));
+                }
+                Err((acl::CLOSED, _)) => {
+                    self.warnings.push(format!(
+                        "{} {}",
+                        escape_controls(&node.path),
+                        acl::CLOSED_WARNING
+                    ));
                 }
                 Err((_, error)) => return Err(error),
             }
@@ -297,11 +307,16 @@ impl<'a> Writer<'a> {
 }
 
 /// Fails with BADVERSION if the node has neither its old ACL nor a temporary one.
-async fn finish_acl(client: &Client, node: &Node) -> Result<(), Error> {
+async fn finish_acl(client: &Client, node: &Node, is_unguarded: bool) -> Result<(), Error> {
     let changed = || Error::new(ErrorCode::BadVersion).at(&node.path);
     match client.acl(&node.path).await {
         Ok((now, _)) if subtree::is_same_acl(&now, &node.acl) => Ok(()),
-        Ok((now, stat)) if acl::is_temporary(&now, &stat) => {
+        Ok((now, mut stat)) if acl::is_temporary(&now, &stat) => {
+            // A later node of this name has version 0 too, and the final ACL may lock the caller out of
+            // it. So the write that can reach such a node is one that still admits the caller.
+            if is_unguarded && stat.aversion == 0 {
+                stat = acl::replace(client, &node.path, &stat, &acl::renewed(&now, 0)).await?;
+            }
             acl::replace(client, &node.path, &stat, &node.acl).await.map(drop)
         }
         Ok(_) => Err(changed()),
@@ -460,7 +475,7 @@ mod tests {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
         client.create("/theirs", "").await.unwrap();
-        let refusal = finish_acl(&client, &Node::read_only("/theirs", Data::NULL)).await;
+        let refusal = finish_acl(&client, &Node::read_only("/theirs", Data::NULL), false).await;
         assert_eq!(refusal.unwrap_err().code(), ErrorCode::BadVersion);
         assert!(client.acl("/theirs").await.unwrap().0.is_open());
     }

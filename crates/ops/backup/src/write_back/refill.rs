@@ -54,6 +54,7 @@ pub(super) async fn refill(
         Err(error) => match error.code() {
             ErrorCode::BadVersion => "was kept: another client has written it meanwhile",
             ErrorCode::NoAuth => "was kept: resetting it needs WRITE and ADMIN",
+            acl::CLOSED => return Ok(Some(acl::CLOSED_WARNING)),
             ErrorCode::DataInconsistency => return Ok(Some(ACL_UNKNOWN)),
             _ => return Err(error),
         },
