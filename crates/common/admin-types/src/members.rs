@@ -67,6 +67,9 @@ pub struct Member {
     /// Why it is not healthy.
     #[serde(default)]
     pub reason: Option<String>,
+    /// See [`Standing::wait_reason`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait_reason: Option<String>,
     /// How often it has synced its log, if neither it nor its leader watches its disk. Only a rise of
     /// this number shows that the disk works.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -140,6 +143,8 @@ pub struct Standing {
     pub epoch: u32,
     /// Why it is not ready.
     pub fault: Option<String>,
+    /// Why it finds no leader, if the voters' data is the cause, and what ends the wait.
+    pub wait_reason: Option<String>,
     pub roster: Roster,
     /// Its learners that are synchronized and alive, and owe no acknowledgement.
     pub acknowledging: Vec<i64>,

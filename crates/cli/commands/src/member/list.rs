@@ -15,7 +15,7 @@ pub(crate) fn note_problems(list: &List, output: Output) {
         return;
     }
     for member in &list.members {
-        if let Some(problem) = &member.problem {
+        if let Some(problem) = member.problem.as_ref().or(member.wait_reason.as_ref()) {
             output.note(&format!("server {}: {problem}", member.id));
         } else if let Some(reason) = &member.reason
             && member.role.has_leader()

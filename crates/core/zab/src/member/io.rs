@@ -156,6 +156,8 @@ pub enum Notice {
     StaysOut {
         /// Those voters.
         others: Vec<ServerId>,
+        /// The voters that do not answer. They may give one of the ensembles a quorum.
+        absent: Vec<ServerId>,
     },
     /// This server has begun to ignore the votes of that one.
     Ignores(ServerId, Ignored),

@@ -143,6 +143,13 @@ fn restore_ensemble(kinds: [ServerKind; 3]) {
     ensemble.start(3).unwrap();
     if kinds[2] == ServerKind::Ox {
         eventually(|| ensemble.output(3).contains("This server stays out of another ensemble"));
+        let servers = [1, 2, 3].map(|id| ensemble.addr(id).to_string()).join(",");
+        for command in ["status", "doctor"] {
+            let mut run = Command::new(ox_binary().unwrap());
+            let said = run.args([command, "--servers", &servers]).output().unwrap();
+            let said = String::from_utf8([said.stdout, said.stderr].concat()).unwrap();
+            assert!(said.contains("mv version-2 version-2.old"), "{command}: {said}");
+        }
         ensemble.kill(3);
         fs::rename(ensemble.data_dir(3).join("version-2"), shell.path("old3")).unwrap();
         ensemble.start(3).unwrap();

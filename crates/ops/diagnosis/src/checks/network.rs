@@ -89,7 +89,10 @@ fn absent(evidence: &Evidence) -> Vec<Problem> {
             Some(problem) => {
                 format!("it does not answer the named server ({})", escape_controls(problem))
             }
-            None => "it has no leader, or is still synchronizing".to_owned(),
+            None => match &member.wait_reason {
+                Some(reason) => format!("it has no leader: {}", escape_controls(reason)),
+                None => "it has no leader, or is still synchronizing".to_owned(),
+            },
         };
         let next = evidence.installation.query(evidence.servers.first()?, "srvr");
         let found = Problem::new(Severity::Broken, format!("server {}", member.id), what, next);

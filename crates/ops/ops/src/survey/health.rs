@@ -95,6 +95,11 @@ pub fn member(answer: &Result<ServerState, AskError>) -> Member {
         version: state.version.clone(),
         health,
         reason,
+        wait_reason: state
+            .standing
+            .as_ref()
+            .and_then(|standing| standing.wait_reason.as_deref())
+            .map(crate::escape_controls),
         ..Member::default()
     }
 }

@@ -85,7 +85,7 @@ pub(crate) fn report(notice: &Notice, metrics: &Metrics, events: &Events, status
         Notice::AccessNodeUnusable(why) => error!("{why}"),
         Notice::AccessControlUnsupported { servers } => warn!(
             "Access control was not enabled: these members are not connected, or are Apache \
-             ZooKeeper or an older Oxkeeper: {}",
+             ZooKeeper: {}",
             Vec::from_iter(servers.iter().map(ToString::to_string)).join(", ")
         ),
         Notice::ContainerSwept { path } => {
@@ -240,13 +240,18 @@ fn of_member(metrics: &Metrics, events: &Events, status: &Status, notice: &membe
             let by_id = |id| format!("server {id}");
             status.set_wait_reason(Some(waiting_text(&by_id, absent, abstaining, foreign)));
         }
-        member::Notice::StaysOut { others } => {
-            let others = Vec::from_iter(others.iter().map(ToString::to_string)).join(", ");
-            let text = format!(
-                "This server stays out of another ensemble, that of server {others}, and keeps its \
+        member::Notice::StaysOut { others, absent } => {
+            let list =
+                |ids: &[ServerId]| Vec::from_iter(ids.iter().map(ToString::to_string)).join(", ");
+            let mut text = format!(
+                "This server stays out of another ensemble, that of server {}, and keeps its \
                  files. Decide which data is right. On each server with the wrong data, stop it, \
-                 run `mv version-2 version-2.old` in its dataDir and dataLogDir, and start it"
+                 run `mv version-2 version-2.old` in its dataDir and dataLogDir, and start it",
+                list(others)
             );
+            if !absent.is_empty() {
+                text += &format!(". Also start server {}, which a quorum may need", list(absent));
+            }
             log_event!(events, Election, Error, "{text}");
             status.set_wait_reason(Some(text));
         }

@@ -206,7 +206,10 @@ pub(super) fn wait_reason(voters: &Voters<'_>, search: Search) -> Option<Notice>
         return match !absent.is_empty() {
             true if others().all(depends_on_absent) => waiting(Vec::new()),
             true if lacks_sure_voters && !has_sure_quorum(voters) => waiting(abstaining),
-            _ => Some(Notice::StaysOut { others: others().map(|(server, _)| server).collect() }),
+            _ => Some(Notice::StaysOut {
+                others: others().map(|(server, _)| server).collect(),
+                absent,
+            }),
         };
     }
     let has_java = voters.others().any(|(_, other)| other.status.is_none());

@@ -34,6 +34,7 @@ impl ServerHandle {
             version: Some(self.version().full()),
             is_observer: self.config().ensemble.role == config::Role::Observer,
             fault: self.fault_of_process(&standing.role).map(str::to_owned).or(standing.fault),
+            wait_reason: self.status().wait_reason().filter(|_| standing.role == Role::Looking),
             ..standing
         }
     }
