@@ -3,10 +3,8 @@
 mod applications;
 mod backup;
 mod bench;
-mod build_time;
 mod client_features;
 mod commands;
-mod console;
 mod differential;
 mod dist;
 mod docs;
@@ -14,7 +12,6 @@ mod etcd;
 mod failover;
 mod faults;
 mod install;
-mod linearizable;
 mod macos;
 mod open_files;
 mod pgo;
@@ -25,7 +22,6 @@ mod sim;
 mod soak;
 mod test;
 mod tidy;
-mod transfer;
 mod upgrade;
 
 use std::ffi::OsString;
@@ -52,14 +48,8 @@ enum Command {
     Bench(bench::Args),
     /// Measures the lag and cost of a backup, and the speed of restore and undelete.
     BenchBackup(backup::BenchArgs),
-    /// Measures how long `cargo build --release` takes from nothing.
-    BenchBuild,
     /// Measures each command and API route that touches many nodes, beside Java's shell.
     BenchCommands(commands::Args),
-    /// Measures ordinary and linearizable reads on a follower, beside etcd's.
-    BenchLinearizable(linearizable::Args),
-    /// Measures how fast the console opens a huge node, and what it costs the server.
-    BenchConsole(console::Args),
     /// Compiles the client library with each feature alone and checks its dependencies.
     CheckClient,
     /// Installs the checkout with `cargo install --git` and uses the result elsewhere.
@@ -69,7 +59,6 @@ enum Command {
     /// Runs the tests and, meanwhile, the script linters and build checks; a missing peer fails.
     Ci(test::CiArgs),
     /// Compares Oxkeeper's replies with the Java server's on random requests.
-    #[command(alias = "oracle")]
     Differential(differential::Args),
     /// Makes the distribution folder and its archive.
     Dist(dist::Args),
@@ -81,10 +70,9 @@ enum Command {
     #[command(hide = true)]
     IdleSessions(failover::idle_sessions::Args),
     /// Kills, pauses, wipes and partitions ensemble members under load, and checks every reply.
-    #[command(alias = "proof")]
     Faults(faults::Args),
     /// Runs the training workload of profile-guided optimization; a step of `dist` and `bench`.
-    #[command(hide = true, alias = "lessons")]
+    #[command(hide = true)]
     PgoWorkload(pgo::workload::Args),
     /// Checks that an operator's random steps end no worse on Oxkeeper than on Java.
     Procedures(procedures::Args),
@@ -104,9 +92,7 @@ enum Command {
     Test(test::Args),
     /// Checks layering, forbidden words, generated docs and quoted results.
     Tidy,
-    /// Measures the time without writes during a leader transfer and a leader's SIGTERM.
-    Transfer(transfer::Args),
-    /// Upgrades an ensemble from each earlier release and back, and opens their stored data.
+    /// Upgrades an ensemble from the preceding release and back, and opens the stored data of each one.
     Upgrade,
 }
 
@@ -118,8 +104,6 @@ impl Command {
             Command::Applications(_)
                 | Command::BenchBackup(_)
                 | Command::BenchCommands(_)
-                | Command::BenchConsole(_)
-                | Command::BenchLinearizable(_)
                 | Command::Differential(_)
                 | Command::Failover(_)
                 | Command::Faults(_)
@@ -128,7 +112,6 @@ impl Command {
                 | Command::Recovery(_)
                 | Command::RestorePoints(_)
                 | Command::Soak(_)
-                | Command::Transfer(_)
                 | Command::Upgrade
         )
     }
@@ -144,9 +127,6 @@ fn main() -> Result<ExitCode> {
         Command::Bench(args) => bench::run(&args),
         Command::BenchBackup(args) => backup::bench(&args),
         Command::BenchCommands(args) => commands::bench(&args),
-        Command::BenchBuild => build_time::run(),
-        Command::BenchLinearizable(args) => linearizable::run(&args),
-        Command::BenchConsole(args) => console::bench(&args),
         Command::CheckClient => client_features::run(),
         Command::CheckInstall => install::run(),
         Command::CheckMacos => macos::run(),
@@ -167,7 +147,6 @@ fn main() -> Result<ExitCode> {
         Command::Soak(args) => soak::run(&args),
         Command::Test(args) => test::run(&args),
         Command::Tidy => tidy::run(),
-        Command::Transfer(args) => transfer::run(&args),
         Command::Upgrade => upgrade::run(),
     }
 }

@@ -120,9 +120,8 @@ pub(crate) fn write_config() -> ExitCode {
 }
 
 fn host_name() -> String {
-    let named = ["HOSTNAME", "COMPUTERNAME"].iter().find_map(|name| std::env::var(name).ok());
-    let name = named.or_else(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok());
-    name.unwrap_or_default().trim().to_owned()
+    std::env::var("HOSTNAME")
+        .unwrap_or_else(|_| gethostname::gethostname().to_string_lossy().into_owned())
 }
 
 /// Starts the server on a separate thread, so that a signal need not wait for the data to load.

@@ -104,12 +104,6 @@ impl Target {
         Target { connect_string, options, ..self }
     }
 
-    /// The same servers, loaded from so many threads.
-    pub fn with_generator_threads(mut self, threads: usize) -> Self {
-        self.options.push(format!("--threads={threads}"));
-        self
-    }
-
     /// All members that run.
     pub fn of_ensemble(ensemble: &mut Ensemble) -> Self {
         let awake = ensemble.awake();

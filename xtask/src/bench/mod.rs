@@ -8,7 +8,6 @@ pub mod load;
 pub mod machine;
 pub mod ratio;
 mod results_file;
-mod scaling;
 mod start;
 mod stream;
 mod workloads;
@@ -51,7 +50,7 @@ pub struct Args {
     #[arg(long)]
     quick: bool,
     /// Build the program without profile-guided optimization.
-    #[arg(long, alias = "untrained")]
+    #[arg(long)]
     no_pgo: bool,
     /// Name of the files below docs/development/benchmarks; by default it describes what was
     /// compared.
@@ -69,9 +68,6 @@ pub struct Args {
     /// Only measure and print the transfer of a large tree to a new Oxkeeper server.
     #[arg(long, requires = "servers")]
     stream_only: bool,
-    /// Only measure and print how one Oxkeeper server scales with its I/O threads.
-    #[arg(long, conflicts_with = "io_threads")]
-    scaling: bool,
     /// Print only, write no files.
     #[arg(long)]
     dry: bool,
@@ -215,10 +211,6 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     }
     let plan = if args.quick { QUICK } else { FULL };
     let plan = Plan { rounds: args.rounds.map_or(plan.rounds, usize::from), ..plan };
-    if args.scaling {
-        scaling::measure(ours, plan)?;
-        return Ok(ExitCode::SUCCESS);
-    }
     if args.recovery_only {
         ensemble::recovery(ours, args.servers, plan)?;
         return Ok(ExitCode::SUCCESS);

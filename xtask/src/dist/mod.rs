@@ -117,7 +117,7 @@ pub struct Args {
     #[arg(long, conflicts_with = "binary")]
     dev: bool,
     /// Skip profile-guided optimization: half the build time, and a slightly slower program.
-    #[arg(long, alias = "untrained", conflicts_with_all = ["binary", "dev"])]
+    #[arg(long, conflicts_with_all = ["binary", "dev"])]
     no_pgo: bool,
     /// Where to put what is made (default: dist in the checkout).
     #[arg(long)]
@@ -127,9 +127,6 @@ pub struct Args {
     /// Also installs, upgrades and removes the RPM, and verifies the checksums.
     #[arg(long)]
     check: bool,
-    /// Has no effect; scripts may still pass it.
-    #[arg(long, hide = true)]
-    check_size: bool,
 }
 
 /// Makes the distribution; exit code 1 when it does not do what it should.

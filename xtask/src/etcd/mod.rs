@@ -11,7 +11,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use bench::{Histogram, Latency};
+use bench::Histogram;
 use tempfile::TempDir;
 use testkit::process::{free_port, loopback};
 
@@ -36,7 +36,6 @@ pub struct Load {
 
 pub struct Measured {
     pub per_second: f64,
-    pub latency: Latency,
 }
 
 /// What stands for a request of ZooKeeper.
@@ -54,8 +53,6 @@ pub enum Call {
 }
 
 pub struct Etcd {
-    /// With its version.
-    pub name: String,
     servers: Vec<(Child, SocketAddr)>,
     dir: TempDir,
 }
@@ -65,11 +62,7 @@ impl Etcd {
     pub fn start(program: &Path, members: u8, size: usize) -> Result<Self> {
         // The servers have another working directory. A bare name is left to the PATH.
         let program = &program.canonicalize().unwrap_or_else(|_| program.to_owned());
-        let version = Command::new(program).arg("--version").output();
-        let version = version.with_context(|| format!("--etcd {}", program.display()))?.stdout;
-        let version = String::from_utf8_lossy(&version);
-        let name = version.lines().next().unwrap_or("etcd").replace(" Version:", "");
-        let mut etcd = Etcd { name, servers: Vec::new(), dir: tempfile::tempdir()? };
+        let mut etcd = Etcd { servers: Vec::new(), dir: tempfile::tempdir()? };
         let peers =
             (0..members).map(|_| free_port().map(loopback)).collect::<Result<Vec<_>, _>>()?;
         for at in 0..peers.len() {
@@ -90,10 +83,6 @@ impl Etcd {
 
     pub fn addresses(&self) -> Vec<SocketAddr> {
         self.servers.iter().map(|(_, address)| *address).collect()
-    }
-
-    pub fn follower(&self) -> Result<SocketAddr> {
-        self.find(false)
     }
 
     fn find(&self, is_leader: bool) -> Result<SocketAddr> {
@@ -119,10 +108,10 @@ impl Etcd {
                 })
             };
             for thread in (0..load.connections).map(spawn).collect::<Vec<_>>() {
-                all.merge(&thread.join().map_err(|_| anyhow!("a client of etcd failed"))??);
+                all.0 += thread.join().map_err(|_| anyhow!("a client of etcd failed"))??.0;
             }
-            let per_second = all.count() as f64 / load.duration.as_secs_f64();
-            Ok(Measured { per_second, latency: (&all).into() })
+            let per_second = all.0.len() as f64 / load.duration.as_secs_f64();
+            Ok(Measured { per_second })
         })
     }
 }
@@ -237,10 +226,10 @@ fn keep_busy(
         for stream in ended {
             let sent_at = sent.remove(&stream).context("etcd answers an unknown call")?;
             if now >= start {
-                latencies.record((now - sent_at).as_nanos() as u64);
+                latencies.0.saturating_record((now - sent_at).as_nanos() as u64);
             }
         }
     }
-    ensure!(latencies.count() > 0, "etcd has answered no call");
+    ensure!(!latencies.0.is_empty(), "etcd has answered no call");
     Ok(latencies)
 }

@@ -245,17 +245,32 @@ fn benchmarks() -> Vec<Job> {
     };
     let mut jobs = vec![
         bench("bench-standalone", "--servers 1")
-            .figure("Reads against Java, one server, 32x16", r"\| get 32x16 \| \d+ \| \d+ \| (\d+\.\d)")
+            .figure(
+                "Reads against Java, one server, 32x16",
+                r"\| get 32x16 \| \d+ \| \d+ \| (\d+\.\d)",
+            )
             .figure("Reads against Java, one server, 1x1", r"\| get 1x1 \| \d+ \| \d+ \| (\d+\.\d)")
-            .figure("Writes against Java, one server, 32x16", r"\| set 32x16 \| \d+ \| \d+ \| (\d+\.\d)")
-            .figure("Writes against Java, one server, 1x1", r"\| set 1x1 \| \d+ \| \d+ \| (\d+\.\d)")
+            .figure(
+                "Writes against Java, one server, 32x16",
+                r"\| set 32x16 \| \d+ \| \d+ \| (\d+\.\d)",
+            )
+            .figure(
+                "Writes against Java, one server, 1x1",
+                r"\| set 1x1 \| \d+ \| \d+ \| (\d+\.\d)",
+            )
             .figure("Idle memory", r"resident, idle \|[^|]+\| (\S+ MiB)")
             .figure("Idle memory of Java", r"resident, idle \| (\S+ MiB)")
             .figure("Memory with a million znodes", r"resident then \|[^|]+\| (\S+ MiB)")
             .figure("Memory of Java with a million znodes", r"resident then \| (\S+ MiB)"),
         bench("bench-three-servers", "--servers 3")
-            .figure("Writes against Java, three servers, 1x1", r"\| set 1x1 \| \d+ \| \d+ \| (\d+\.\d)")
-            .figure("Writes against Java, three servers, 100x10", r"\| set 100x10 \| \d+ \| \d+ \| (\d+\.\d)"),
+            .figure(
+                "Writes against Java, three servers, 1x1",
+                r"\| set 1x1 \| \d+ \| \d+ \| (\d+\.\d)",
+            )
+            .figure(
+                "Writes against Java, three servers, 100x10",
+                r"\| set 100x10 \| \d+ \| \d+ \| (\d+\.\d)",
+            ),
         failover("bench-kill", "failover --benchmark")
             .shown(FAILOVER, "The leader is killed")
             .figure("Failover pause, ms", r"\| Oxkeeper \| (\S+)")
@@ -263,19 +278,8 @@ fn benchmarks() -> Vec<Job> {
         failover("bench-sessions", "failover --benchmark --sessions 20000")
             .shown(FAILOVER, "The leader is killed, with 20,000 sessions"),
         failover("bench-gray", "failover --benchmark --gray --record").reads("xtask/src/etcd"),
-        xtask("bench-transfer", "transfer", "xtask/src/transfer.rs").shown(FAILOVER, "The leader hands over"),
-        xtask("bench-backup", "bench-backup", "xtask/src/backup.rs").shown(FEATURES, "Backups and feeds"),
-        xtask("bench-console", "bench-console", "xtask/src/console.rs xtask/src/backup.rs").shown(FEATURES, "Console"),
-        on_program(
-            "bench-linearizable",
-            "interop/setup.sh etcd >&2 && cargo xtask bench-linearizable --etcd target/interop/etcd/etcd",
-        )
-        .compiles("oxkeeper-testkit").reads("xtask/src/linearizable.rs xtask/src/etcd")
-        .shown(FEATURES, "Linearizable reads"),
-        on_sources("bench-build", "cargo xtask bench-build")
-            .reads("xtask/src/build_time.rs")
-            .shown(FEATURES, "Build time")
-            .figure("Build time, CPU minutes", r"CPU time \| (\S+)"),
+        xtask("bench-backup", "bench-backup", "xtask/src/backup.rs")
+            .shown(FEATURES, "Backups and feeds"),
     ];
     let workloads = |setup| {
         bench(&format!("bench-workloads-{setup}"), &format!("--workloads --setups {setup}"))

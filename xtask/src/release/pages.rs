@@ -59,7 +59,7 @@ fn pages(root: &Path) -> Result<Vec<(&'static str, String)>> {
     let mut pages = vec![
         (RESULTS, overview(&jobs, &results)),
         (FAILOVER, benchmark("Failover")),
-        (FEATURES, benchmark("Backups, console, linearizable reads and build time")),
+        (FEATURES, benchmark("Backups")),
     ];
     for (name, text) in &mut pages {
         text.extend(jobs.iter().filter_map(|job| section(name, job, results.get(&job.name))));

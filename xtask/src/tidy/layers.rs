@@ -12,7 +12,6 @@ const LAYERS: &[&str] = &[
     "crates/common",
     "crates/oxkeeper-client",
     "crates/recipes",
-    "crates/client",
     "crates/ops",
     "crates/server",
     COMMANDS,

@@ -184,19 +184,19 @@ export const REASONS: Catalog = {
   transferError: [
     ["there is no leader at the moment; try again", "目前没有 Leader；请重试"],
     [
-      "the leader is a Java server or an older Oxkeeper, or this server learns from an observer master; restart the leader to have another one elected",
-      "Leader 是 Java 服务器或旧版 Oxkeeper，或本服务器通过 observer master 同步；请重启 Leader 以选出新的 Leader",
+      "the leader is a Java server, or this server learns from an observer master; restart the leader to have another one elected",
+      "Leader 是 Java 服务器，或本服务器通过 observer master 同步；请重启 Leader 以选出新的 Leader",
     ],
     [
       "another transfer or a reconfiguration is in progress; try again",
       "另一次转移或重新配置正在进行；请重试",
     ],
     ["it is not a voter that is synchronized with the leader", "它不是已与 Leader 同步的投票成员"],
-    ["it is a Java server or an older Oxkeeper", "它是 Java 服务器或旧版 Oxkeeper"],
+    ["it is a Java server", "它是 Java 服务器"],
     ["it has not caught up in time; check its disk and network", "它未能及时追上进度；请检查其磁盘和网络"],
     [
-      "the synchronized voters that support a transfer are no quorum; the others are down, Java servers or an older Oxkeeper",
-      "已同步且支持转移的投票成员未达到法定人数；其余成员已停止，或是 Java 服务器或旧版 Oxkeeper",
+      "the synchronized voters that support a transfer are no quorum; the others are down or Java servers",
+      "已同步且支持转移的投票成员未达到法定人数；其余成员已停止，或是 Java 服务器",
     ],
   ],
 

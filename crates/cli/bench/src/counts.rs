@@ -34,7 +34,7 @@ impl Counts {
     /// Adds another worker's counts.
     pub fn merge(&mut self, other: Counts) {
         self.ops += other.ops;
-        self.latency.merge(&other.latency);
+        self.latency.0 += other.latency.0;
         self.events += other.events;
         self.unanswered += other.unanswered;
         for (sums, more) in [(&mut self.errors, other.errors), (&mut self.lost, other.lost)] {

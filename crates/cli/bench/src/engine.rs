@@ -309,7 +309,7 @@ impl Operations<'_> {
             self.counts.ops += u64::from(is_measured);
             // A stall at the end of the measurement shows only in the replies after it.
             if checked.is_ok() && self.phase != Phase::WarmUp {
-                self.counts.latency.record(now_ns.saturating_sub(begun_ns));
+                self.counts.latency.0.saturating_record(now_ns.saturating_sub(begun_ns));
             }
         }
         Ok(())

@@ -23,15 +23,15 @@ pub struct Latency {
 }
 
 impl From<&Histogram> for Latency {
-    fn from(histogram: &Histogram) -> Self {
+    fn from(Histogram(histogram): &Histogram) -> Self {
         let us = |ns: u64| (ns as f64 / 10.0).round() / 100.0;
         Latency {
-            mean_us: us(histogram.mean_ns()),
-            p50_us: us(histogram.quantile_ns(0.5)),
-            p90_us: us(histogram.quantile_ns(0.9)),
-            p99_us: us(histogram.quantile_ns(0.99)),
-            p99_9_us: us(histogram.quantile_ns(0.999)),
-            max_us: us(histogram.max_ns()),
+            mean_us: us(histogram.mean() as u64),
+            p50_us: us(histogram.value_at_quantile(0.5)),
+            p90_us: us(histogram.value_at_quantile(0.9)),
+            p99_us: us(histogram.value_at_quantile(0.99)),
+            p99_9_us: us(histogram.value_at_quantile(0.999)),
+            max_us: us(histogram.max()),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use admin_types::members::Role;
 use admin_types::token::{self, Location, Token};
-use client::{ErrorCode, Options, Server, Session};
+use client::{Options, Server, Session};
 use futures_util::future::join_all;
 use net::Ports;
 use ops::Failure;
@@ -28,8 +28,6 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const ASK_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a server on this machine may take to show that it serves, before any other is used.
 const OWN_SERVER_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long the message of a refusal waits to learn the server's release.
-const RELEASE_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]
 pub struct ClientPort {
@@ -158,33 +156,6 @@ impl ClientPort {
     /// Asks a server for its role, zxid and version.
     pub async fn ask_state(&self, server: &Server) -> Result<ServerState, AskError> {
         Ok(ServerState::parse(self.ask(server, "srvr").await?))
-    }
-
-    /// Gives a server's refusal of an administrator its cause, if that may be the server's release.
-    pub async fn explain_refusal<T>(&self, mut result: Result<T, Failure>) -> Result<T, Failure> {
-        if let Err(failure) = &mut result
-            && failure.code == Some(ErrorCode::NoAuth)
-            && let Some(message) = self.refusal_by_older_release().await
-        {
-            failure.message = message;
-        }
-        result
-    }
-
-    /// Why a right login may be refused, if one of the servers knows no first administrator.
-    pub async fn refusal_by_older_release(&self) -> Option<String> {
-        let servers = parse_servers(&self.servers).ok().filter(|_| !self.logins.is_empty())?;
-        let ask =
-            async |server| timeout(RELEASE_TIMEOUT, self.ask_ports(server)).await.ok()?.ok()?;
-        let answers = join_all(servers.iter().map(ask)).await;
-        let older =
-            answers.into_iter().position(|ports| ports.is_some_and(|ports| !ports.has_routes))?;
-        Some(format!(
-            "only an administrator may do this, and {} is an older Oxkeeper, which ignores the users \
-             of `oxkeeper access init` unless access control is enabled. Upgrade it, or pass --auth \
-             for the super user. For any other login, the server's log has the reason",
-            servers[older]
-        ))
     }
 
     /// Asks a server for its ports and its process; `None` if it does not tell them.

@@ -288,16 +288,10 @@ impl Ensemble {
 
     async fn ask_one(&self, contact: Contact, question: &Question) -> Answer {
         let Contact { address, source } = contact;
-        let mut answer = match source {
+        let answer = match source {
             Ok(source) => source.ask(address, question).await,
             Err(failure) => Answer { id: None, address, report: Err(failure.message) },
         };
-        if let Err(why) = &mut answer.report
-            && *why == LoadError::NotAdministrator.to_string()
-            && let Some(cause) = self.port.at(&answer.address).refusal_by_older_release().await
-        {
-            *why = cause;
-        }
         match question.query.topic {
             Topic::Load => answer,
             // These are needed most when a server has no quorum.

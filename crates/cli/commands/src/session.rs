@@ -143,8 +143,6 @@ async fn list<'a>(admin: &'a AdminClient, output: Output) -> Result<Listing<'a>,
         let (_, first) = errors.remove(0);
         return Err(first.into());
     }
-    // An earlier release answers only if it is named.
-    missing.retain(|id, _| sessions.values().all(|(_, session)| session.server != Some(*id)));
     let named = errors.iter().map(|(url, error)| (server_name(url), error.cause()));
     let problems = ops::said_once(
         named.chain(missing.iter().map(|(id, why)| (format!("server {id}"), why.clone()))),
@@ -161,7 +159,7 @@ async fn unsupported(target: &Target, output: Output) -> Option<Failure> {
     let server = parse_servers(&port.servers).ok()?.into_iter().next()?;
     port.ask_ports(&server).await.ok()?.is_none().then(|| {
         Failure::new(format!(
-            "{server} is Apache ZooKeeper or an older Oxkeeper, which lack this command; name \
+            "{server} is Apache ZooKeeper, which lacks this command; name \
              another server, or list its connections with `oxkeeper 4lw cons`"
         ))
     })

@@ -1,7 +1,7 @@
 //! What `swap` notes before it stops Java, for a later run and for `rollback`.
 
-use std::fs::{self, OpenOptions};
-use std::io::{self, ErrorKind, Write};
+use std::fs::OpenOptions;
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
@@ -109,14 +109,8 @@ impl Record {
     pub fn write(&self, data_dir: &Path) -> Result<(), Failure> {
         let path = Self::path(data_dir);
         let write = || -> io::Result<()> {
-            let temporary = path.with_extension("migration.new");
-            let _ = fs::remove_file(&temporary);
-            let mut file =
-                OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
-            file.write_all(&serde_json::to_vec(self)?)?;
-            file.sync_all()?;
-            fs::rename(temporary, &path)?;
-            fs::File::open(data_dir)?.sync_all()
+            atomic_file::replace(&path, &serde_json::to_vec(self)?, atomic_file::Readers::Owner)
+                .map(drop)
         };
         write().map_err(|error| Failure::file("write", &path, &error))
     }
@@ -124,6 +118,7 @@ impl Record {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
     use std::os::unix::fs::PermissionsExt;
 
     use super::*;

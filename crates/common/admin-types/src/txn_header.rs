@@ -12,7 +12,7 @@ const TIME_DIGITS: Range<usize> = 40..56;
 pub fn to_hex(header: &TxnHeader) -> String {
     let mut bytes = Vec::new();
     header.encode(&mut bytes);
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(bytes)
 }
 
 /// The time in a result of [`to_hex`], in ms since 1970.

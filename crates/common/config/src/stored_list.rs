@@ -13,10 +13,11 @@
 //! ```
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
+use atomic_file::Readers;
 use bounded::Limit;
 use membership::{Member, Membership, Properties, Quorum, ReadOptions};
 use sha1::{Digest, Sha1};
@@ -143,15 +144,8 @@ impl StoredList {
     /// # Errors
     /// Those of the file system. The call can be repeated.
     pub fn write(&self, data_dir: &Path) -> io::Result<()> {
-        let path = Self::path(data_dir);
-        let temporary = path.with_extension("members.tmp");
-        let mut file = File::create(&temporary)?;
-        file.write_all(self.encode().as_bytes())?;
-        file.sync_all()?;
-        drop(file);
-        fs::rename(temporary, path)?;
-        let synced = File::open(data_dir.join("version-2")).and_then(|dir| dir.sync_all());
-        synced.or_else(ignore_unsupported)
+        atomic_file::replace(&Self::path(data_dir), self.encode().as_bytes(), Readers::Usual)
+            .map(drop)
     }
 
     /// `None` if there is no file, or the data around it was wiped. The error is a reason.
@@ -193,17 +187,6 @@ impl StoredList {
             former: sections.next().map(read).transpose()?,
             known: known.map(str::to_owned).collect(),
         })
-    }
-}
-
-/// Windows and some file systems cannot sync a directory. That is no failure of the disk.
-fn ignore_unsupported(error: io::Error) -> io::Result<()> {
-    /// `ENOTTY`, and the `ENOTSUP` of macOS, have no `ErrorKind`.
-    const CODES: &[i32] = if cfg!(target_os = "macos") { &[25, 45] } else { &[25] };
-    match error.kind() {
-        ErrorKind::InvalidInput | ErrorKind::Unsupported | ErrorKind::PermissionDenied => Ok(()),
-        _ if error.raw_os_error().is_some_and(|code| CODES.contains(&code)) => Ok(()),
-        _ => Err(error),
     }
 }
 
@@ -251,16 +234,5 @@ fn voter_addresses(list: &Membership) -> impl Iterator<Item = (String, u16)> {
 }
 
 fn sha1(text: &str) -> String {
-    Sha1::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-#[cfg(all(test, target_os = "linux"))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_real_failure_to_sync_a_directory_counts() {
-        ignore_unsupported(File::open("/proc").unwrap().sync_all().unwrap_err()).unwrap();
-        ignore_unsupported(ErrorKind::StorageFull.into()).unwrap_err();
-    }
+    hex::encode(Sha1::digest(text))
 }

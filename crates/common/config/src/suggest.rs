@@ -60,19 +60,8 @@ fn lacks_at_most(mut counts: LetterCounts, name: &str, allowed: usize) -> bool {
     })
 }
 
-/// Insertions, deletions and replacements between two names (Levenshtein).
 fn distance(left: &[char], right: &str) -> usize {
-    let mut row: Vec<usize> = (0..=left.len()).collect();
-    for (index, right) in right.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = index + 1;
-        for (column, left) in left.iter().enumerate() {
-            let replaced = diagonal + usize::from(*left != right);
-            diagonal = row[column + 1];
-            row[column + 1] = replaced.min(row[column] + 1).min(diagonal + 1);
-        }
-    }
-    row[left.len()]
+    strsim::levenshtein(&String::from_iter(left), right)
 }
 
 #[cfg(test)]
@@ -107,13 +96,5 @@ mod tests {
             }
         }
         assert!(!lacks_at_most(letter_counts(&['a', 'b']), "aaB", 0));
-    }
-
-    #[test]
-    fn distance_counts_single_edits() {
-        let kitten: Vec<char> = "kitten".chars().collect();
-        assert_eq!(distance(&kitten, "sitting"), 3);
-        assert_eq!(distance(&[], "abc"), 3);
-        assert_eq!(distance(&kitten, ""), 6);
     }
 }

@@ -28,8 +28,6 @@ pub struct Ports {
     pub id: Option<i64>,
     /// The same for all members of an ensemble; `None` if the server does not know or tell it.
     pub ensemble: Option<String>,
-    /// Whether its client ports serve the routes of the admin server.
-    pub has_routes: bool,
     /// Whether it was started as an observer.
     pub is_observer: bool,
     /// `clientPort`
@@ -79,7 +77,6 @@ impl Ports {
             process: value("process")?.to_owned(),
             id: value("id").and_then(|id| id.parse().ok()),
             ensemble: value("ensemble").map(str::to_owned),
-            has_routes: value("routes") == Some("client"),
             is_observer: value("role") == Some("observer"),
             client: port("client"),
             secure_client: port("secureClient"),
@@ -106,8 +103,8 @@ impl fmt::Display for Ports {
         digest.map_or(Ok(()), |digest| write!(f, " digest={digest}"))?;
         self.ensemble.as_ref().map_or(Ok(()), |id| write!(f, " ensemble={id}"))?;
         self.token.as_ref().map_or(Ok(()), |token| write!(f, " token={token}"))?;
-        f.write_str(if self.has_routes { " routes=client" } else { "" })?;
-        writeln!(f)
+        // Without this field, the commands of the preceding release use only the admin port.
+        writeln!(f, " routes=client")
     }
 }
 
@@ -121,7 +118,6 @@ mod tests {
             process: "1f".into(),
             id: Some(2),
             ensemble: Some("2a".into()),
-            has_routes: true,
             is_observer: true,
             has_equal_digest: Some(false),
             token: Some("a=%2Fdata".into()),

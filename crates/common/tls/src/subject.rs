@@ -1,8 +1,6 @@
 //! A certificate's subject as Java formats it (RFC 2253). `x509` ACLs store this text, so it must
 //! match exactly.
 
-use std::fmt::Write;
-
 use x509_parser::asn1_rs::{Any, FromDer, Tag, ToDer};
 use x509_parser::prelude::{AttributeTypeAndValue, X509Certificate, X509Name};
 
@@ -84,9 +82,5 @@ fn escape(text: &str) -> String {
 
 /// The whole value as it is encoded, with its kind and length.
 fn hex(value: &Any<'_>) -> String {
-    let bytes = value.to_der_vec().unwrap_or_default();
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    hex::encode(value.to_der_vec().unwrap_or_default())
 }

@@ -10,7 +10,7 @@ pub enum TransferError {
     NoLeader = 0,
     /// The leader cannot hand over.
     #[error(
-        "the leader is a Java server or an older Oxkeeper, or this server learns from an observer \
+        "the leader is a Java server, or this server learns from an observer \
          master; restart the leader to have another one elected"
     )]
     LeaderUnsupported = 1,
@@ -21,15 +21,15 @@ pub enum TransferError {
     #[error("it is not a voter that is synchronized with the leader")]
     NotAFollower = 3,
     /// The target cannot take over.
-    #[error("it is a Java server or an older Oxkeeper")]
+    #[error("it is a Java server")]
     TargetUnsupported = 4,
     /// The target is too far behind, or did not answer.
     #[error("it has not caught up in time; check its disk and network")]
     TargetLags = 5,
     /// The new leader would have to wait for an election among the others.
     #[error(
-        "the synchronized voters that support a transfer are no quorum; the others are down, Java \
-         servers or an older Oxkeeper"
+        "the synchronized voters that support a transfer are no quorum; the others are down or \
+         Java servers"
     )]
     NoQuorum = 6,
 }

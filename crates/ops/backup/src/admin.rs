@@ -34,7 +34,7 @@ pub struct Admin {
 #[derive(Debug, Deserialize)]
 pub struct Status {
     pub(crate) ensemble: Option<String>,
-    /// The id of a standalone server's history. Earlier releases send neither this nor `clock`.
+    /// The id of a standalone server's history.
     pub(crate) history: Option<String>,
     pub(crate) clock: Option<ServerClock>,
     pub(crate) is_standalone: bool,
@@ -44,11 +44,6 @@ pub struct Status {
     pub(crate) applied: Zxid,
     /// Oldest first.
     pub(crate) snapshots: Vec<Position>,
-    pub client_port: i32,
-    /// Where that port is bound, unless that is everywhere.
-    pub client_address: Option<String>,
-    /// Whether the `session` of the query is connected to this server.
-    pub has_session: bool,
     /// The position at the `time` of the query.
     pub(crate) position: Option<Position>,
 }
@@ -65,12 +60,6 @@ pub(crate) struct ServerClock {
 pub(crate) struct Position(#[serde(with = "crate::hex_zxid")] pub Zxid);
 
 impl Status {
-    /// Whether the server is of a release that names its client port only in this status. Those
-    /// releases send no clock.
-    pub fn predates_port_discovery(&self) -> bool {
-        self.clock.is_none()
-    }
-
     /// Whether no other member can have an older snapshot.
     pub fn has_whole_history(&self) -> bool {
         self.is_standalone || self.snapshots.first().is_some_and(|first| first.0 == Zxid::ZERO)

@@ -13,7 +13,7 @@ pub enum Error {
     #[error(transparent)]
     Admin(#[from] admin_port::Error),
     #[error(
-        "{0} does not serve its history: it is Apache ZooKeeper or an older Oxkeeper. Name another \
+        "{0} does not serve its history: it is Apache ZooKeeper. Name another \
          member with --admin, or use `oxkeeper restore --from` its data directory"
     )]
     Unsupported(String),

@@ -113,7 +113,7 @@ impl Failure {
         Failure { kind: Some(kind), ..self }
     }
 
-    /// The failure as `--json` prints it. Scripts for earlier releases read the nested `error`.
+    /// The failure as `--json` prints it.
     pub fn to_json(&self) -> Value {
         let name = self.kind.as_ref().map(FailureKind::name).or(self.code.map(code_name));
         let name = name.unwrap_or(match self.exit_code {
@@ -121,8 +121,7 @@ impl Failure {
             Some(exit_code::LOCK_LOST) => "lock_lost",
             _ => "failed",
         });
-        let nested = json!({ "code": self.code.map(ErrorCode::name), "message": self.message });
-        json!({ "code": name, "message": self.message, "error": nested })
+        json!({ "code": name, "message": self.message })
     }
 
     pub fn with_exit_code(self, code: u8) -> Self {

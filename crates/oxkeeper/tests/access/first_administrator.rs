@@ -1,9 +1,5 @@
 //! `oxkeeper access init`
 
-use std::io::{self, Read, Write};
-use std::net::{Shutdown, TcpListener, TcpStream};
-use std::thread;
-
 use super::command::{assert_fails, oxkeeper, try_as_super};
 use super::site::{Login, Place, Setup, Site};
 
@@ -86,35 +82,4 @@ fn it_says_that_sessions_need_sasl() {
         site.data_dir().display()
     );
     assert!(oxkeeper(&line).unwrap().contains("needs_sasl"));
-}
-
-/// Tells its ports as release 0.2.0 does, and passes sessions on to the site's server.
-fn serve_as_older_release(mut client: TcpStream) -> io::Result<()> {
-    let mut start = [0; 12];
-    client.read_exact(&mut start)?;
-    if start.starts_with(b"srvr") {
-        return client.write_all(b"Ports: process=1 client=:2182\n");
-    }
-    let mut server = TcpStream::connect(Place::Remote.address(2181))?;
-    server.write_all(&start)?;
-    thread::scope(|scope| {
-        scope.spawn(|| io::copy(&mut &client, &mut &server));
-        io::copy(&mut &server, &mut &client)?;
-        client.shutdown(Shutdown::Both)
-    })
-}
-
-#[test]
-fn the_refusal_of_an_older_release_is_not_blamed_on_the_password() {
-    let Some(_site) = Site::start(Setup::Image, &[]) else { return };
-    let listener = TcpListener::bind("127.0.0.1:2182").unwrap();
-    thread::spawn(move || {
-        for client in listener.incoming().flatten() {
-            thread::spawn(|| serve_as_older_release(client));
-        }
-    });
-    for command in ["events", "top", "user list", "limit set --path /a --watches 1"] {
-        let refused = oxkeeper(&format!("--servers 127.0.0.1:2182 --auth digest:ops:pw {command}"));
-        assert_fails(refused, "127.0.0.1:2182 is an older Oxkeeper");
-    }
 }

@@ -47,7 +47,7 @@ down, so a subchart skips what it does not know. A chart that is installed by it
 
 {{- define "oxkeeper.image" -}}
 {{- $image := .Values.image -}}
-{{- $name := required "image.repository is required: no image is published. Build and push it as docs/containers.md describes" $image.repository -}}
+{{- $name := required "image.repository is required: no image is published. Build and push it as docs/guide/containers.md describes" $image.repository -}}
 {{- if contains "://" (print $name (include "oxkeeper.globals" . | fromJson).imageRegistry) -}}
   {{- fail "image.repository and global.imageRegistry are not URLs; remove the scheme" -}}
 {{- else if regexMatch `^sha\d+:` (toString $image.tag) -}}

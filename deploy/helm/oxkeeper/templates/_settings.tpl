@@ -131,7 +131,7 @@ nested maps, which Helm does not merge with the key `a.b`.
   {{- get (dict "true" "yes" "1" "yes" "false" "no" "0" "no") ($flag | default $text) | required (printf "config.%s must be yes or no" $key) -}}
 {{- else if regexMatch `^(oxkeeper\.console|(console|log|auditlog)\.threshold)$` $key -}}
   {{- if eq $flag "true" -}}
-    {{- fail (printf "config.%s cannot be %s; docs/configuration.md lists its values" $key $text) -}}
+    {{- fail (printf "config.%s cannot be %s; docs/reference/configuration.md lists its values" $key $text) -}}
   {{- end -}}
   {{- $flag | empty | ternary $text "off" -}}
 {{- else if and (eq $key "4lw.commands.whitelist") (not $text) -}}

@@ -102,7 +102,7 @@ impl Console {
         }
         let shared = command_line::Failure::new(&failure.text);
         let mut json = command_line::Failure { code: failure.code, ..shared }.to_json();
-        json["error"]["path"] = json!(failure.path);
+        json["path"] = json!(failure.path);
         self.stderr(json);
     }
 

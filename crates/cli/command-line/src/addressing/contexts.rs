@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use bounded::Limit;
@@ -95,10 +95,8 @@ impl Contexts {
             Err(error) if error.kind() == ErrorKind::NotFound => path.to_owned(),
             real => real?,
         };
-        let mut file = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(&path))?;
-        writeln!(file, "{}", serde_json::to_string_pretty(self)?)?;
-        file.as_file().sync_all()?;
-        file.persist(&path).map(drop).map_err(|failed| failed.error)
+        let text = serde_json::to_string_pretty(self)? + "\n";
+        atomic_file::replace(&path, text.as_bytes(), atomic_file::Readers::Owner).map(drop)
     }
 }
 

@@ -43,7 +43,7 @@ impl Target {
             Failure::new(text).with_kind(FailureKind::Unreachable)
         };
         let Some(ports) = ports else {
-            return Err(unknown("does not tell it: it is Apache ZooKeeper or an older Oxkeeper"));
+            return Err(unknown("does not tell it: it is Apache ZooKeeper"));
         };
         let must_use_tls = self.client_port_at("", false)?.tls.is_some();
         let may_use_tls = self.settings.tls.unwrap_or(must_use_tls || self.has_tls_files());
@@ -71,8 +71,7 @@ impl Target {
         Err(unknown(problem.as_deref().unwrap_or("has only a TLS port, which needs --cacert")))
     }
 
-    /// Whether a named HTTPS admin port says that the client port has no TLS. Releases that cannot
-    /// say so have used the TLS files for the admin port alone.
+    /// Whether a named HTTPS admin port says that the client port has no TLS.
     pub(super) async fn is_tls_for_admin_only(&self, servers: &str) -> bool {
         if self.admin.is_none() || self.settings.tls.is_some() {
             return false;
@@ -83,7 +82,7 @@ impl Target {
         let is_plain = |ports: Ports| {
             ports.secure_client.is_none() || ports.client.as_ref().is_some_and(is_named)
         };
-        url.scheme() == "https" && ports.is_none_or(is_plain)
+        url.scheme() == "https" && ports.is_some_and(is_plain)
     }
 
     pub(super) async fn first_admin(&self) -> Result<(Url, Option<Ports>), Failure> {

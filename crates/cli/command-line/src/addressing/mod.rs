@@ -164,13 +164,6 @@ impl Target {
         self
     }
 
-    /// `--servers` together with the `OXKEEPER_ADMIN` that it overrides, for servers that are too old
-    /// to be compared. The caller must check that they are of one ensemble.
-    pub fn with_admin_variable(&self) -> Option<Self> {
-        let admin = self.later_admin.clone().filter(|admin| admin.source == Source::Variable)?;
-        Some(Target { admin: Some(admin), later_admin: None, ..self.clone() })
-    }
-
     /// A target with this one's login, at the client ports in `servers`.
     #[must_use]
     pub fn at(&self, servers: &str) -> Self {

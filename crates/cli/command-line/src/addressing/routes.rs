@@ -42,7 +42,7 @@ pub(super) enum Wanted {
 enum AdminNotFound {
     #[error("it {0}")]
     Ask(#[from] AskError),
-    #[error("it does not tell its ports: it is Apache ZooKeeper or an older Oxkeeper")]
+    #[error("it does not tell its ports: it is Apache ZooKeeper")]
     NotTold,
     #[error("it uses TLS on neither port")]
     NoTls,
@@ -155,10 +155,10 @@ impl Target {
         let lacks_tls = port.tls.is_some() && asked.tls.is_none();
         // A password that the user or the server wants encrypted does not go to a plain port.
         let needs_tls = asked.tls.is_none() && ports.https.is_some() && ports.http.is_none();
-        let has_routes = wanted != Wanted::AdminPort && ports.has_routes;
-        let tls_advice = (has_routes && needs_tls).then(|| tls_advice(&ports));
+        let may_use_client_port = wanted != Wanted::AdminPort;
+        let tls_advice = (may_use_client_port && needs_tls).then(|| tls_advice(&ports));
         let mut client_port = None;
-        if has_routes && !lacks_tls && !needs_tls {
+        if may_use_client_port && !lacks_tls && !needs_tls {
             match on_client_port(server, options).await {
                 Ok(url) => return Ok((url, ports)),
                 Err(failure) => client_port = Some(failure),

@@ -28,8 +28,7 @@ async fn with_client<T>(
     work: impl AsyncFnOnce(&Client) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
     let port = target.ensemble_port(output).await?.without_chroot().preferring_own_server().await?;
-    let result = port.open_for_administration(output)?.run_once(work).await;
-    port.explain_refusal(result).await
+    port.open_for_administration(output)?.run_once(work).await
 }
 
 async fn read(target: &Target, output: Output) -> Result<Stored, Failure> {

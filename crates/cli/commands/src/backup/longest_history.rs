@@ -37,7 +37,7 @@ pub(super) fn choose(
 fn cause(error: &backup::Error) -> String {
     match error {
         backup::Error::Admin(error) => error.cause(),
-        backup::Error::Unsupported(_) => "it is Apache ZooKeeper or an older Oxkeeper".to_owned(),
+        backup::Error::Unsupported(_) => "it is Apache ZooKeeper".to_owned(),
         other => other.to_string(),
     }
 }

@@ -2,7 +2,6 @@
 //! does the work.
 
 mod back_up;
-mod history_port;
 mod longest_history;
 mod restore;
 mod signals;

@@ -6,12 +6,12 @@ use backup::{
     Admin, Deletion, Error, Result, Search, Selection, ServerHistory, Status, Undo, deletion_id,
 };
 use client::{SessionId, Zxid};
-use command_line::{ClientPort, Connection, Failure, Moment, Output, TargetArgs, prompt};
+use command_line::{Connection, Failure, Moment, Output, TargetArgs, prompt};
 use ops::runtime::wait_for;
 use serde_json::{Value, json};
 
 use super::write_back::{self, NeedsYes, full_path, with_session};
-use super::{Terminal, WriteArgs, history_port, longest_history};
+use super::{Terminal, WriteArgs, longest_history};
 
 const SESSION_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -58,20 +58,10 @@ impl Args {
         let mut target = wait_for(self.target.resolve()?.by_admin_port())?;
         target.session_timeout.get_or_insert(SESSION_TIMEOUT);
         let path = full_path(&target, &self.path)?;
-        let (admin, status) = history_port::choose(&target, output)?;
-        let target = target.beside(&admin.url);
-        let is_unchecked = !target.has_servers() && status.predates_port_discovery();
-        let port = if is_unchecked {
-            target.client_port_at(&client_port(&admin, &status), false)?
-        } else {
-            wait_for(target.client_port(output))?
-        };
-        // Behind a proxy or a port mapping, that port may be another ensemble's.
-        if is_unchecked && !history_port::sees_sessions(&admin, &port, output)? {
-            return Err(other_server(&admin, &port));
-        }
+        let admin = first_with_history(Admin::all(&wait_for(target.admin())?))?;
+        let port = wait_for(target.beside(&admin.url).client_port(output))?;
         with_session(&port, output, |connection| {
-            let status = connect(&admin, connection, is_unchecked)?;
+            let status = connect(&admin, connection)?;
             let history = longest_history::choose(&admin, &status, &[], output);
             match self.undelete(&history, &path, connection, output) {
                 // The logs of old snapshots may be gone. To know that, the server reads all logs.
@@ -135,22 +125,24 @@ fn session_id(text: &str) -> Result<SessionId, &'static str> {
         .ok_or("expected a session id, such as 0x100000a2b3c0001")
 }
 
-/// Returns the status once the server has caught up with its leader.
-fn connect(admin: &Admin, connection: &Connection, is_unchecked: bool) -> Result<Status> {
-    let client = wait_for(connection.connect())?;
-    wait_for(client.sync("/")).map_err(Failure::from)?;
-    let status = admin.status(&[("session", client.session().id.0.to_string())])?;
-    // The port may have two addresses, and the one that was checked need not be the one in use.
-    if is_unchecked && !status.has_session {
-        return Err(other_server(admin, &connection.port));
+fn first_with_history(admins: Vec<Admin>) -> Result<Admin> {
+    let mut last = Error::Refused("--admin needs a URL".to_owned());
+    for admin in admins {
+        match admin.status(&[]) {
+            Ok(_) => return Ok(admin),
+            // The other members would give the same answer.
+            Err(Error::Admin(error)) if !error.is_transient() => return Err(Error::Admin(error)),
+            Err(error) => last = error,
+        }
     }
-    Ok(status)
+    Err(last)
 }
 
-fn other_server(admin: &Admin, port: &ClientPort) -> Error {
-    let servers = &port.servers;
-    let admin = admin.name();
-    Error::Refused(format!("{servers} is not the client port of {admin}; name that with --servers"))
+/// Returns the status once the server has caught up with its leader.
+fn connect(admin: &Admin, connection: &Connection) -> Result<Status> {
+    let client = wait_for(connection.connect())?;
+    wait_for(client.sync("/")).map_err(Failure::from)?;
+    admin.status(&[])
 }
 
 fn print_list(deletions: &[Deletion], output: Output) -> Result<()> {
@@ -158,17 +150,4 @@ fn print_list(deletions: &[Deletion], output: Output) -> Result<()> {
     let text = if lines.is_empty() { "No deletions.".to_owned() } else { lines.join("\n") };
     let listed: Value = deletions.iter().map(Deletion::to_json).collect();
     Ok(output.result(text, &json!({ "total": deletions.len(), "deletions": listed }))?)
-}
-
-/// The port on the admin port's host, and at its own address if it is bound to one.
-fn client_port(admin: &Admin, status: &Status) -> String {
-    let is_elsewhere = |host: &&str| {
-        let is_local = |ip: std::net::IpAddr| ip.is_loopback() || ip.is_unspecified();
-        *host != "localhost" && !host.parse().is_ok_and(is_local)
-    };
-    let own = status.client_address.as_deref().filter(is_elsewhere);
-    let own =
-        own.map(|host| if host.contains(':') { format!("[{host}]") } else { host.to_owned() });
-    let hosts = admin.url.host_str().map(str::to_owned).into_iter().chain(own);
-    hosts.map(|host| format!("{host}:{}", status.client_port)).collect::<Vec<_>>().join(",")
 }

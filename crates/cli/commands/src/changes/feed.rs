@@ -335,8 +335,8 @@ fn header<'a>(response: &'a Response, name: &str) -> Option<&'a str> {
 fn explain(error: &Error) -> String {
     match error {
         Error::Refused { server, status: StatusCode::NOT_FOUND, .. } => format!(
-            "{server} has no change feed. It is Apache ZooKeeper or an older Oxkeeper: name a \
-             current Oxkeeper member of the ensemble with --admin"
+            "{server} has no change feed. It is Apache ZooKeeper: name an \
+             Oxkeeper member of the ensemble with --admin"
         ),
         Error::Refused { status: StatusCode::GONE, .. } => format!("{error} (--since oldest)"),
         _ => error.to_string(),

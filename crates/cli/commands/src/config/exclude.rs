@@ -2,9 +2,10 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::LazyLock;
 
 use command_line::Failure;
-use ops::subtree::matches_glob;
+use ops::subtree::WildMatch;
 
 /// Of version control, Kubernetes' volumes, editors, file systems and `config pull`.
 const BOOKKEEPING: &[&str] = &[
@@ -53,9 +54,8 @@ impl Pattern {
     /// Refuses a pattern that begins with the pushed directory or with the subtree's root, as a
     /// shell completes it. It would match nothing, and the file that was meant would be pushed.
     pub fn check_start(&self, dir: &Path, root: &str) -> Result<(), Failure> {
-        let first = &self.names[0];
-        let is_first =
-            |entry: fs::DirEntry| matches_glob(first, &entry.file_name().to_string_lossy());
+        let first = WildMatch::new(&self.names[0]);
+        let is_first = |entry: fs::DirEntry| first.matches(&entry.file_name().to_string_lossy());
         if !self.is_anchored || fs::read_dir(dir).into_iter().flatten().flatten().any(is_first) {
             return Ok(());
         }
@@ -79,14 +79,19 @@ impl Pattern {
         let names: Vec<_> = relative.split('/').collect();
         let starts = if self.is_anchored { 1 } else { names.len() };
         names.windows(self.names.len()).take(starts).any(|names| {
-            self.names.iter().zip(names).all(|(pattern, name)| matches_glob(pattern, name))
+            self.names
+                .iter()
+                .zip(names)
+                .all(|(pattern, name)| WildMatch::new(pattern).matches(name))
         })
     }
 }
 
 /// Whether a relative path is a directory's bookkeeping, or lies in it.
 pub(super) fn is_bookkeeping(relative: &str) -> bool {
-    relative.split('/').any(|name| BOOKKEEPING.iter().any(|pattern| matches_glob(pattern, name)))
+    static PATTERNS: LazyLock<Vec<WildMatch>> =
+        LazyLock::new(|| BOOKKEEPING.iter().copied().map(WildMatch::new).collect());
+    relative.split('/').any(|name| PATTERNS.iter().any(|pattern| pattern.matches(name)))
 }
 
 #[cfg(test)]

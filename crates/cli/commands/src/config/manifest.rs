@@ -34,7 +34,7 @@ impl Known {
 }
 
 pub(super) fn digest(content: &[u8]) -> String {
-    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(content))
 }
 
 /// By relative path; `None` for an entry that is no longer there.

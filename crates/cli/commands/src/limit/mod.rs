@@ -79,7 +79,7 @@ impl Args {
         let connection = port.preferring_own_server().await?.open_for_administration(output)?;
         let done = self.execute(&connection, tenant, output).await;
         connection.close().await;
-        connection.port.explain_refusal(done).await.map(|()| 0)
+        done.map(|()| 0)
     }
 
     async fn execute(
@@ -110,7 +110,7 @@ async fn set(
     if client.get(&probe.to_node()).await.is_err_and(|error| error.code() == ErrorCode::NoNode) {
         output.note(
             "the limits are stored, but the connected server does not enforce them: it is Apache \
-             ZooKeeper or an older Oxkeeper",
+             ZooKeeper",
         );
     }
     // Only an administrator can see the users.

@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use atomic_file::Readers;
 use bounded::Limit;
 use config::{Membership, Properties, parse_properties};
 use diagnosis::edit::{self, Change};
@@ -48,12 +49,14 @@ impl ConfigFile {
         if changes.is_empty() {
             return Ok(());
         }
-        let heading = b"# A server of an ensemble on one machine.\n".to_vec();
-        let text =
-            if self.path.exists() { bounded::read(&self.path, Limit::Config)? } else { heading };
-        let temporary = self.path.with_extension("cfg.new");
-        let written = fs::write(&temporary, edit::changed(text, &changes)?);
-        written.and_then(|()| fs::rename(&temporary, &self.path)).map_err(at(&self.path))
+        // A new file need not wait for the disk, which would delay the start of a temporary server.
+        if !self.path.exists() {
+            let heading = b"# A server of an ensemble on one machine.\n".to_vec();
+            return fs::write(&self.path, edit::changed(heading, &changes)?)
+                .map_err(at(&self.path));
+        }
+        let text = edit::changed(bounded::read(&self.path, Limit::Config)?, &changes)?;
+        atomic_file::replace(&self.path, &text, Readers::Usual).map(drop).map_err(at(&self.path))
     }
 }
 

@@ -10,7 +10,7 @@ use command_line::{
 };
 use ops::reports::incidents::now_ms;
 use ops::subtree::path::{OWN_NODES, is_within};
-use ops::subtree::{Deletion, Filter, Removable, Seen, are_guards_known, stat_json};
+use ops::subtree::{Deletion, Filter, Removable, Seen, WildMatch, are_guards_known, stat_json};
 use ops::{counted, shell_word};
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
@@ -111,7 +111,7 @@ impl Args {
         let ago =
             |age: Duration| now_ms().saturating_sub(age.as_millis().try_into().unwrap_or(i64::MAX));
         Filter {
-            name: name.as_deref(),
+            name: name.as_deref().map(WildMatch::new),
             data: data.as_deref(),
             is_ephemeral: *ephemeral,
             is_empty: *empty,

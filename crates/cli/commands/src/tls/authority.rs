@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use atomic_file::Readers;
 use command_line::{Failure, time_text};
 use jiff::Timestamp;
 use rcgen::{
@@ -13,7 +14,7 @@ use sha2::{Digest, Sha256};
 use tls::folder::AUTHORITY;
 use x509_parser::prelude::X509Certificate;
 
-use super::files::{self, Access};
+use super::files;
 use super::holder::{Holder, named};
 
 pub(super) const AUTHORITY_KEY: &str = "ca.key";
@@ -39,8 +40,8 @@ impl Authority {
         let expiry_s = from_now(valid.max(VALIDITY));
         set_validity(&mut params, expiry_s);
         let trusted = params.self_signed(&key).map_err(cannot_sign)?.pem().into_bytes();
-        files::create(&dir.join(AUTHORITY_KEY), key.serialize_pem().as_bytes(), Access::Owner)?;
-        files::create(&dir.join(AUTHORITY), &trusted, Access::All)
+        files::create(&dir.join(AUTHORITY_KEY), key.serialize_pem().as_bytes(), Readers::Owner)?;
+        files::create(&dir.join(AUTHORITY), &trusted, Readers::All)
             .inspect_err(|_| files::discard(&dir.join(AUTHORITY_KEY)))?;
         Ok(Authority { dir: dir.to_owned(), trusted, expiry_s, issuer: Issuer::new(params, key) })
     }

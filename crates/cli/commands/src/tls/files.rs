@@ -1,24 +1,17 @@
 //! Reads and writes keys and certificates. A reader never sees part of a file or of a folder.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::fs;
 use std::path::Path;
 
+use atomic_file::{Readers, sync_parent};
 use bounded::Limit;
 use command_line::Failure;
 use rcgen::KeyPair;
-use tempfile::{Builder, NamedTempFile};
+use tempfile::Builder;
 use tls::StoreKind;
 use tls::rustls::pki_types::pem::PemObject;
 use tls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use x509_parser::prelude::{FromDer, X509Certificate};
-
-/// Who may read a file.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Access {
-    Owner,
-    All,
-}
 
 pub(super) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     bounded::read(path, Limit::Credentials).map_err(|error| Failure::file("read", path, &error))
@@ -47,23 +40,24 @@ fn damaged(path: &Path, why: &str) -> Failure {
 }
 
 /// Fails if the file exists.
-pub(super) fn create(path: &Path, content: &[u8], access: Access) -> Result<(), Failure> {
-    let written = staged(path, content, access).and_then(|file| Ok(file.persist_noclobber(path)?));
-    written.and_then(|_| sync_parent(path)).map_err(|error| Failure::file("write", path, &error))
+pub(super) fn create(path: &Path, content: &[u8], readers: Readers) -> Result<(), Failure> {
+    atomic_file::create(path, content, readers)
+        .map_err(|error| Failure::file("write", path, &error))
 }
 
 /// Replaces a file that everybody may read.
 pub(super) fn replace(path: &Path, content: &[u8]) -> Result<(), Failure> {
-    let written = staged(path, content, Access::All).and_then(|file| Ok(file.persist(path)?));
-    written.and_then(|_| sync_parent(path)).map_err(|error| Failure::file("write", path, &error))
+    let written = atomic_file::replace(path, content, Readers::All);
+    written.map(drop).map_err(|error| Failure::file("write", path, &error))
 }
 
 /// Creates a folder with these files.
-pub(super) fn create_folder(path: &Path, files: &[(&str, &[u8], Access)]) -> Result<(), Failure> {
+pub(super) fn create_folder(path: &Path, files: &[(&str, &[u8], Readers)]) -> Result<(), Failure> {
     let failed = |error| Failure::file("create", path, &error);
-    let staged = Builder::new().prefix(".new-").tempdir_in(parent(path)).map_err(failed)?;
-    for (name, content, access) in files {
-        create(&staged.path().join(name), content, *access)?;
+    let staged =
+        Builder::new().prefix(".new-").tempdir_in(path.parent().unwrap_or(path)).map_err(failed)?;
+    for (name, content, readers) in files {
+        create(&staged.path().join(name), content, *readers)?;
     }
     fs::rename(staged.path(), path).and_then(|()| sync_parent(path)).map_err(failed)
 }
@@ -71,24 +65,4 @@ pub(super) fn create_folder(path: &Path, files: &[(&str, &[u8], Access)]) -> Res
 /// Removes what a failing command has created. If that fails too, the next `init` names the file.
 pub(super) fn discard(path: &Path) {
     let _ = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
-}
-
-fn staged(path: &Path, content: &[u8], access: Access) -> io::Result<NamedTempFile> {
-    // It begins with mode 600.
-    let mut file = Builder::new().prefix(".new-").tempfile_in(parent(path))?;
-    if matches!(access, Access::All) {
-        #[cfg(unix)]
-        file.as_file().set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644))?;
-    }
-    file.write_all(content)?;
-    file.as_file().sync_all().map(|()| file)
-}
-
-fn parent(path: &Path) -> &Path {
-    path.parent().unwrap_or(path)
-}
-
-/// Windows cannot open a directory as a file.
-fn sync_parent(path: &Path) -> io::Result<()> {
-    if cfg!(unix) { File::open(parent(path))?.sync_all() } else { Ok(()) }
 }

@@ -3,13 +3,14 @@
 use std::fs;
 use std::path::PathBuf;
 
+use atomic_file::Readers;
 use command_line::{Failure, FailureKind, Output, time_text};
 use rcgen::KeyPair;
 use serde_json::json;
 use tls::folder::{AUTHORITY, CERTIFICATE, KEY, SETTING};
 
 use super::authority::{Authority, cannot_sign, has_key};
-use super::files::{self, Access};
+use super::files;
 use super::holder::Holder;
 
 pub(super) struct Step {
@@ -69,9 +70,9 @@ impl Step {
         let certificate = authority.sign(&self.holder, &key, expiry_s)?;
         let key = key.serialize_pem();
         let content = [
-            (KEY, key.as_bytes(), Access::Owner),
-            (CERTIFICATE, certificate.as_bytes(), Access::All),
-            (AUTHORITY, &authority.trusted[..], Access::All),
+            (KEY, key.as_bytes(), Readers::Owner),
+            (CERTIFICATE, certificate.as_bytes(), Readers::All),
+            (AUTHORITY, &authority.trusted[..], Readers::All),
         ];
         files::create_folder(&self.path, &content)
     }

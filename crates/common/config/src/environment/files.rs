@@ -1,9 +1,10 @@
 //! The files that the variables become.
 
-use std::fs::{self, OpenOptions};
-use std::io::{self, Write};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
+use atomic_file::Readers;
 use bounded::Limit;
 
 use super::edits::{self, Edits};
@@ -122,12 +123,8 @@ fn write(path: &Path, text: &str, is_secret: bool) -> Result<(), Error> {
     let dir = path.parent().unwrap_or(Path::new("."));
     let attempt = || -> io::Result<()> {
         fs::create_dir_all(dir)?;
-        let temporary = path.with_extension("new");
-        let mut file = open_options(is_secret).open(&temporary)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        drop(file);
-        fs::rename(&temporary, path)
+        let readers = if is_secret { Readers::Owner } else { Readers::Usual };
+        atomic_file::replace(path, text.as_bytes(), readers).map(drop)
     };
     // A restart on a full volume has to get as far as the purge.
     let is_needless = |error: &io::Error| {
@@ -142,13 +139,4 @@ fn write(path: &Path, text: &str, is_secret: bool) -> Result<(), Error> {
             path.display()
         ),
     })
-}
-
-#[cfg_attr(not(unix), allow(unused_variables, reason = "only Unix has modes"))]
-fn open_options(is_secret: bool) -> OpenOptions {
-    let mut options = OpenOptions::new();
-    options.write(true).create(true).truncate(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, if is_secret { 0o600 } else { 0o666 });
-    options
 }

@@ -103,5 +103,5 @@ fn digest(parts: &[&[u8]]) -> [u8; 16] {
 }
 
 fn hex_digest(parts: &[&[u8]]) -> String {
-    digest(parts).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(digest(parts))
 }

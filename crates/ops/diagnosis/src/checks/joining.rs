@@ -23,7 +23,7 @@ pub(super) fn barred(evidence: &Evidence, server: &Server, what: &str) -> Option
 
 /// The causes that the evidence does not rule out. Those that it points to come first.
 pub(super) fn possible_causes(evidence: &Evidence) -> Vec<String> {
-    const REFUSED: &str = "Apache ZooKeeper and older Oxkeeper servers";
+    const REFUSED: &str = "Apache ZooKeeper servers";
     let has_access_control = evidence.protection().map(|protection| protection.has_access_control);
     let mut causes: Vec<String> = evidence.peer_ports.iter().filter_map(taken_port).collect();
     if has_access_control == Some(true) {

@@ -39,7 +39,7 @@ impl Status {
         let cause = if self.skips_acls {
             "It sets skipACL, under which stored users count only while access control is enabled"
         } else {
-            "It sets oxkeeper.admin.superUserOnly, has digest logins disabled, or is an older Oxkeeper"
+            "It sets oxkeeper.admin.superUserOnly, or has digest logins disabled"
         };
         let text = format!(
             "nothing was changed: {name} would not accept this administrator. {cause}; \
@@ -160,8 +160,7 @@ pub async fn explain(
 
 async fn ask<T: DeserializeOwned>(client: &Client, node: &str) -> Result<T, Failure> {
     let unsupported = || {
-        let text =
-            "this server has no users and roles: it is Apache ZooKeeper or an older Oxkeeper";
+        let text = "this server has no users and roles: it is Apache ZooKeeper";
         Failure::new(text).with_kind(FailureKind::Unsupported)
     };
     match client.get(node).await {

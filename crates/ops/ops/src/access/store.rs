@@ -135,8 +135,8 @@ pub(crate) fn explain(error: Error) -> Failure {
             FailureKind::NoPermission,
         ),
         ErrorCode::Unimplemented => (
-            "nothing was changed: the leader or another member is down, or is Apache ZooKeeper or an \
-             older Oxkeeper, which would let everybody in. See oxkeeper member list and the leader's \
+            "nothing was changed: the leader or another member is down, or is Apache ZooKeeper, \
+             which would let everybody in. See oxkeeper member list and the leader's \
              log"
                 .to_owned(),
             FailureKind::Unsupported,

@@ -201,7 +201,7 @@ impl<'a> Attribute<'a> {
             medium @ 0x80..0x100 => format!("81{medium:02x}"),
             long => format!("82{long:04x}"),
         };
-        let bytes = String::from_iter(text.bytes().map(|byte| format!("{byte:02x}")));
+        let bytes = hex::encode(text);
         format!("{key}=#{tag:02x}{length}{bytes}")
     }
 }

@@ -28,10 +28,8 @@ pub enum LoadError {
          way, or as the administrator of `oxkeeper access init`"
     )]
     LoginRequired,
-    #[error("it has no accounting: Apache ZooKeeper or an older Oxkeeper")]
+    #[error("it has no accounting: Apache ZooKeeper")]
     Unsupported,
-    #[error("it does not have this report: an older Oxkeeper")]
-    Outdated,
     #[error("{0}")]
     Other(String),
 }
@@ -40,7 +38,6 @@ impl From<client::Error> for LoadError {
     fn from(error: client::Error) -> Self {
         match error.code() {
             ErrorCode::NoNode => LoadError::Unsupported,
-            ErrorCode::BadArguments => LoadError::Outdated,
             ErrorCode::NoAuth => LoadError::NotAdministrator,
             ErrorCode::SessionClosedRequireSaslAuth => LoadError::LoginRequired,
             _ => LoadError::Other(error.to_string()),

@@ -17,7 +17,7 @@ use crate::survey::server_id_of;
 const TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The answer for a server that cannot be asked by HTTP.
-pub const NO_ROUTE: &str = "it has no route /load: Apache ZooKeeper or an older Oxkeeper";
+pub const NO_ROUTE: &str = "it has no route /load: Apache ZooKeeper";
 
 /// The port at which a server is asked.
 pub enum Source {
@@ -81,9 +81,6 @@ async fn at_admin_port(
     };
     report.await.map_err(|error| match error {
         admin_port::Error::Refused { status, .. } if status.as_u16() == 404 => NO_ROUTE.to_owned(),
-        admin_port::Error::Refused { status, .. } if status.as_u16() == 400 => {
-            LoadError::Outdated.to_string()
-        }
         error => error.cause(),
     })
 }

@@ -1,8 +1,8 @@
 //! The conditions of `find`.
 
 use client::Client;
+use wildmatch::WildMatch;
 
-use super::glob::matches_glob;
 use super::path::name;
 use super::walk::{Visited, Walk};
 
@@ -10,7 +10,7 @@ use super::walk::{Visited, Walk};
 #[derive(Debug, Default)]
 pub struct Filter<'a> {
     /// A pattern for its name.
-    pub name: Option<&'a str>,
+    pub name: Option<WildMatch>,
     /// Text that its data contains.
     pub data: Option<&'a str>,
     pub is_ephemeral: bool,
@@ -31,7 +31,7 @@ impl Filter<'_> {
     pub fn matches(&self, node: &Visited) -> bool {
         let stat = &node.stat;
         let data = node.content.as_ref().and_then(|it| it.data.bytes()).unwrap_or_default();
-        self.name.is_none_or(|pattern| matches_glob(pattern, name(&node.path)))
+        self.name.as_ref().is_none_or(|pattern| pattern.matches(name(&node.path)))
             && self.data.is_none_or(|part| contains(data, part.as_bytes()))
             && (!self.is_ephemeral || stat.ephemeral_owner != 0)
             && (!self.is_empty || (stat.data_length == 0 && stat.num_children == 0))

@@ -24,7 +24,7 @@ use axum::extract::{Query, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use history::Record;
-use proto::{SessionId, Zxid};
+use proto::Zxid;
 use rbac::Capability;
 use serde::Deserialize;
 use serde_json::json;
@@ -52,8 +52,6 @@ struct Parameters {
     after: Option<String>,
     #[serde(default)]
     follow: bool,
-    /// Asks whether this session is connected here.
-    session: Option<i64>,
     /// A time in ms since 1970. `status` gives the position at it, and `report` has stored all
     /// before it.
     time: Option<i64>,
@@ -102,9 +100,6 @@ async fn respond(admin: Arc<Admin>, access: Access, uri: Uri, handler: Handler) 
 fn status(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Outcome {
     let server = &admin.server;
     let history = server.history();
-    let connections = parameters.session.map(|_| server.connections()).unwrap_or_default();
-    let has_session =
-        connections.iter().any(|conn| conn.session == parameters.session.map(SessionId));
     let position = match parameters.time.map(|time| history.zxid_before(time.saturating_add(1))) {
         None | Some(Err(history::Error::Purged { .. })) => None,
         Some(position) => Some(position?.to_string()),
@@ -120,11 +115,6 @@ fn status(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Out
     // A server with a full disk is still backed up.
     let history_id = is_standalone.then(|| server.history_id().ok());
     let mismatch = server.tree().first_digest_mismatch().map(|mismatch| mismatch.zxid.to_string());
-    let listeners = &server.config().listeners;
-    let (client_port, listener) = match server.client_port() {
-        ..=0 => (server.secure_client_port(), &listeners.secure),
-        port => (port, &listeners.plain),
-    };
     let answer = json!({
         "ensemble": ensemble.map(|id| format!("{id:016x}")),
         "history": history_id.flatten(),
@@ -137,9 +127,9 @@ fn status(admin: &Admin, parameters: &Parameters, out: &mut StreamWriter) -> Out
         },
         "applied": applied.to_string(),
         "snapshots": usable.map(|file| file.zxid.to_string()).collect::<Vec<_>>(),
-        "client_port": client_port,
-        "client_address": listener.as_ref().and_then(|listener| listener.host.as_deref()),
-        "has_session": has_session,
+        // A running `oxkeeper backup` of the preceding release requires these two, and ignores them.
+        "client_port": server.client_port(),
+        "has_session": false,
         "position": position,
     });
     out.begin("application/json", &[]);

@@ -44,12 +44,10 @@ pub enum ForwardError {
     #[error("it is not in the server list")]
     NotMember,
     /// The member does not know these connections.
-    #[error("it takes no forwarded requests: Apache ZooKeeper or an older Oxkeeper")]
+    #[error("it takes no forwarded requests: Apache ZooKeeper")]
     Unsupported,
     /// The member has never answered, and has lately closed a connection.
-    #[error(
-        "it has closed the connection: it was stopping, or is Apache ZooKeeper or an older Oxkeeper"
-    )]
+    #[error("it has closed the connection: it was stopping, or is Apache ZooKeeper")]
     Closed,
     /// The member could not have the ticket confirmed.
     #[error("it cannot connect back to this server's election port; its log has the cause")]

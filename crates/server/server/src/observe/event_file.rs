@@ -227,27 +227,13 @@ impl EventFile {
         let header =
             serde_json::to_string(&Header { version: VERSION, directory: self.directory })?;
         let text = format!("{header}\n{}", self.lines_since(0)?);
-        Ok(Appendable { file: self.replace(&text)?, bytes: text.len(), revision })
+        let file = atomic_file::replace(&self.path, text.as_bytes(), atomic_file::Readers::Usual)?;
+        Ok(Appendable { file, bytes: text.len(), revision })
     }
 
     fn lines_since(&self, revision: u64) -> serde_json::Result<String> {
         let events = self.events.changed_since(revision, self.server);
         events.iter().map(|event| Ok(serde_json::to_string(event)? + "\n")).collect()
-    }
-
-    /// Replaces the file atomically.
-    fn replace(&self, text: &str) -> io::Result<File> {
-        let staged = self.path.with_added_extension("new");
-        // A crash may have left it. If it cannot be removed, creating it reports that.
-        let _ = fs::remove_file(&staged);
-        let mut file = File::create_new(&staged)?;
-        let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_data());
-        if let Err(error) = written.and_then(|()| fs::rename(&staged, &self.path)) {
-            // On a full disk, the transaction log needs the room.
-            let _ = fs::remove_file(&staged);
-            return Err(error);
-        }
-        Ok(file)
     }
 
     fn wait_while(&self, state: Writer, limit: Duration) {

@@ -34,7 +34,10 @@ fn leave(ids: &str) -> Change {
 
 /// Asks server `via` once; returns the new list.
 fn ask(ensemble: &Ensemble, via: MyId, change: &Change) -> Result<String, client::Error> {
-    let mut client = super_client(ensemble.addr(via)).expect("the super user is let in");
+    ask_as(&mut super_client(ensemble.addr(via)).expect("the super user is let in"), change)
+}
+
+fn ask_as(client: &mut client::Client, change: &Change) -> Result<String, client::Error> {
     let Change { joining, leaving, members, version } = change;
     let body = request::reconfig(
         joining.as_deref(),
@@ -253,11 +256,16 @@ fn the_stored_list_waits_for_disk_space() {
     let leader = ensemble.wait_for_leader().unwrap();
     let id = leader % 3 + 1;
     let file = ensemble.data_dir(id).join("version-2/oxkeeper.members");
-    let temporary = file.with_extension("members.tmp");
-    std::os::unix::fs::symlink("/dev/full", &temporary).unwrap();
-    let next = ask(&ensemble, leader, &join(ensemble.spec(id))).unwrap();
+    // The log must have nothing left to write. While the third server is down, a session needs this disk.
+    let third = 6 - leader - id;
+    ensemble.kill(third);
+    let mut client = super_client(ensemble.addr(leader)).unwrap();
+    ensemble.start(third).unwrap();
+    ensemble.wait_until_all_serve().unwrap();
+    ensemble.set_disk_space(id, false).unwrap();
+    let next = ask_as(&mut client, &join(ensemble.spec(id))).unwrap();
     ensemble.wait_until("it waits", |it| it.output(id).contains("logs no writes")).unwrap();
-    fs::remove_file(temporary).unwrap();
+    ensemble.set_disk_space(id, true).unwrap();
     let is_stored = |_: &Ensemble| fs::read_to_string(&file).unwrap().contains(&next);
     ensemble.wait_until("the list is stored", is_stored).unwrap();
 }

@@ -1,6 +1,6 @@
 //! `tree` and `find`.
 
-use ops::subtree::{self, Drawing, Filter, Visited, Walk};
+use ops::subtree::{self, Drawing, Filter, Visited, Walk, WildMatch};
 use serde_json::json;
 
 use super::{Context, number};
@@ -22,7 +22,7 @@ pub(super) async fn tree(cx: &Context<'_>, args: &Arguments) -> Outcome {
 /// Prints the paths of the nodes that match all that is asked.
 pub(super) async fn find(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let filter = Filter {
-        name: args.value("name"),
+        name: args.value("name").map(WildMatch::new),
         data: args.value("data"),
         is_ephemeral: args.has("e"),
         ..Filter::default()

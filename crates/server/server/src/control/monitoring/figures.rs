@@ -80,7 +80,7 @@ pub enum FiguresError {
     NoPort,
     #[error("no answer: {}", .0.cause())]
     NoAnswer(net::WordError),
-    #[error("it keeps no figures: Apache ZooKeeper or an older Oxkeeper")]
+    #[error("it keeps no figures: Apache ZooKeeper")]
     NotKept,
 }
 

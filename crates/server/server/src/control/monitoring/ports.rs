@@ -34,7 +34,6 @@ impl ServerHandle {
             token: token.map(ToString::to_string),
             process: format!("{process:016x}"),
             ensemble: ensemble.map(|id| format!("{id:016x}")),
-            has_routes: true,
             id: config.ensemble.my_id.map(|id| id.0),
             is_observer: config.ensemble.role == config::Role::Observer,
             client: port(self.client_port(), plain),
