@@ -127,6 +127,10 @@ export const PLANS: Catalog = {
       "/{path} was replaced by another client at the last moment, and has lost that client's ACL; it admits only you until you set one",
       "/{path} 在最后一刻被其他客户端替换，并丢失了该客户端的 ACL；在你设置新的 ACL 之前，只有你能访问它",
     ],
+    [
+      "/{path} was replaced by another client at the last moment, and has the restored ACL in place of that client's; check it",
+      "/{path} 在最后一刻被其他客户端替换，其 ACL 已被恢复的 ACL 取代；请检查",
+    ],
     ["/{path} was not deleted: it has got a child meanwhile", "/{path} 未删除：它在此期间有了子节点"],
     [
       "{gap:historyGap}; another server or a backup may have all of it",

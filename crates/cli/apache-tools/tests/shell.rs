@@ -272,11 +272,7 @@ fn json_answers_stand_alone() {
         serde_json::from_str(&fixture.run(&["--json", "get", "/a"])).unwrap();
     assert_eq!((&answer["data"], &answer["stat"]["dataLength"]), (&"x".into(), &1.into()));
     let output = fixture.command(&["--json", "get", "/none"]).output().unwrap();
-    let error = concat!(
-        r#"{"code":"no_node","#,
-        r#""error":{"code":"NONODE","message":"Node does not exist: /none","path":"/none"},"#,
-        r#""message":"Node does not exist: /none"}"#
-    );
+    let error = r#"{"code":"no_node","message":"Node does not exist: /none","path":"/none"}"#;
     assert_eq!(String::from_utf8_lossy(&output.stderr).trim_end(), error);
     assert_eq!((output.status.code(), output.stdout.len()), (Some(1), 0));
 }

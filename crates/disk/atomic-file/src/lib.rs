@@ -1,6 +1,6 @@
 //! Writes a whole file, so that a reader or a crash finds either all of it or what was there before.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;
 
@@ -17,7 +17,8 @@ pub enum Readers {
     All,
 }
 
-/// Creates or replaces a file durably. Returns it open for appending.
+/// Creates or replaces a file durably, and returns it open for appending. One process at a time may
+/// write a file.
 ///
 /// # Errors
 /// Those of the file system. No temporary file is left, and the call can be repeated.
@@ -68,7 +69,11 @@ fn stage(path: &Path, content: &[u8], readers: Readers) -> io::Result<NamedTempF
     } else {
         0o600
     }));
-    let mut file = builder.prefix(".new-").tempfile_in(parent(path))?;
+    // The name is fixed, so that the next write removes what a crash has left.
+    let staged = path.with_added_extension("tmp");
+    let _ = fs::remove_file(&staged);
+    let name = staged.file_name().unwrap_or_default();
+    let mut file = builder.prefix(name).rand_bytes(0).tempfile_in(parent(path))?;
     #[cfg(unix)]
     if readers == Readers::All {
         file.as_file().set_permissions(Permissions::from_mode(0o644))?;
@@ -86,14 +91,13 @@ fn parent(path: &Path) -> &Path {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
 
     #[test]
     fn a_file_is_replaced_only_on_request_and_nothing_else_is_left() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
+        fs::write(dir.path().join("file.tmp"), "left by a crash").unwrap();
         create(&path, b"first", Readers::All).unwrap();
         assert_eq!(
             create(&path, b"second", Readers::All).unwrap_err().kind(),

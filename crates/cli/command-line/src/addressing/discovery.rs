@@ -71,7 +71,8 @@ impl Target {
         Err(unknown(problem.as_deref().unwrap_or("has only a TLS port, which needs --cacert")))
     }
 
-    /// Whether a named HTTPS admin port says that the client port has no TLS.
+    /// Whether a named HTTPS admin port says that the client port has no TLS. Apache ZooKeeper cannot
+    /// say so, and needs `--tls` for a client port with TLS.
     pub(super) async fn is_tls_for_admin_only(&self, servers: &str) -> bool {
         if self.admin.is_none() || self.settings.tls.is_some() {
             return false;
@@ -82,7 +83,7 @@ impl Target {
         let is_plain = |ports: Ports| {
             ports.secure_client.is_none() || ports.client.as_ref().is_some_and(is_named)
         };
-        url.scheme() == "https" && ports.is_some_and(is_plain)
+        url.scheme() == "https" && ports.is_none_or(is_plain)
     }
 
     pub(super) async fn first_admin(&self) -> Result<(Url, Option<Ports>), Failure> {

@@ -23,8 +23,8 @@ fn values_pass_unchanged_and_errors_name_the_next_step() {
     assert_eq!(fixture.run("set /a/b -1") + &fixture.run("get /a/b"), "-1");
     fs::write(fixture.path("value"), [0, 0xff, b'\n', 0x1b]).unwrap();
     fixture.sh("$OX set /a/b --file - < value; $OX get /a/b | cmp - value");
-    fixture.fails("get /b --json", 1, r#"{"code":"no_node","error":{"code":"#);
-    fixture.fails("cli --json get /b", 1, r#"{"code":"no_node","error":{"code":"#);
+    fixture.fails("get /b --json", 1, r#"{"code":"no_node","message":"#);
+    fixture.fails("cli --json get /b", 1, r#"{"code":"no_node","message":"#);
     fixture.fails("get b --json", 2, r#"{"code":"bad_request""#);
 }
 

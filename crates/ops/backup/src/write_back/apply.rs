@@ -261,8 +261,13 @@ impl<'a> Writer<'a> {
             match outcome.map_err(|error| (error.code(), error)) {
                 // An empty container may be gone already.
                 Ok(()) | Err((ErrorCode::NoNode, _)) => progress.add(1),
-                Err((ErrorCode::BadVersion | ErrorCode::DataInconsistency, _)) => {
-                    self.warnings.push(acl_left_warning(node));
+                Err((ErrorCode::BadVersion, _)) => self.warnings.push(acl_left_warning(node)),
+                Err((ErrorCode::DataInconsistency, _)) => {
+                    self.warnings.push(format!(
+                        "{} was replaced by another client at the last moment, and has the restored ACL \
+                         in place of that client's; check it",
+                        escape_controls(&node.path)
+                    ));
                 }
                 Err((acl::CLOSED, _)) => {
                     self.warnings.push(format!(

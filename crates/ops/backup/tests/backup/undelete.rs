@@ -1,11 +1,5 @@
-use std::io::{Read, Write};
-use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
-use std::sync::{Arc, Mutex};
-use std::{io, thread};
-
-use proto::{EphemeralType, Id, OpCode, SessionId, perms};
+use proto::{EphemeralType, Id, OpCode, perms};
 use testkit::client::request::{self, Part};
-use testkit::ensemble::EnsembleOptions;
 
 use super::*;
 
@@ -114,109 +108,10 @@ fn the_history_of_another_ensemble_is_not_written_to_the_named_servers() {
         |at: usize| format!("undelete --yes /app --servers {}", servers[at].connect_string());
     // With the token, the command would read the history through the client port.
     fs::remove_file(servers[0].folder().join("data/version-2/oxkeeper.token")).unwrap();
-    shell.fails(&undelete(0), "OXKEEPER_ADMIN names");
+    shell.fails(&undelete(0), "this needs an administrator");
     assert!(clients[0].get_children("/app", false).is_err());
     shell.run(&undelete(1));
     assert_eq!(clients[1].get_children("/app", false).unwrap(), ["b"]);
-}
-
-#[test]
-fn a_member_without_a_quorum_is_replaced_only_by_one_of_the_named_servers() {
-    let mut shell = Shell::new();
-    let port = free_port().unwrap();
-    let options = EnsembleOptions::voters([ServerKind::Ox; 3])
-        .property("zookeeper.admin.enableServer", true)
-        .property("zookeeper.DigestAuthenticationProvider.superDigest", SUPER_DIGEST)
-        .config("admin.serverAddress", "127.0.0.1")
-        .config("admin.serverPort", port);
-    let mut isolated = options.create().unwrap();
-    isolated.start(1).unwrap();
-    eventually(|| TcpStream::connect(("127.0.0.1", port)).is_ok());
-    eventually(|| TcpStream::connect(isolated.addr(1)).is_ok());
-    let (named, own) = with_a_deletion(&mut shell, "named");
-    let (_foreign, foreign) = with_a_deletion(&mut shell, "foreign");
-    shell.env.push(("OXKEEPER_ADMIN", format!("127.0.0.1:{port},{foreign},{own}")));
-    let servers = format!("{},{}", proxy(named.client_addr(), None, None), isolated.addr(1));
-    shell.run(&format!("undelete --yes /app --servers {servers}"));
-    assert_eq!(connect(named.client_addr()).get_children("/app", false).unwrap(), ["named"]);
-}
-
-#[test]
-fn an_equal_session_id_on_another_server_is_not_taken_for_the_own() {
-    let mut shell = Shell::new();
-    let named = shell.start("named", ServerOptions::new());
-    let (foreign, _) = with_a_deletion(&mut shell, "foreign");
-    for ends_with_ours in [false, true] {
-        let mut stranger = Some(connect(foreign.client_addr()));
-        let session = stranger.as_ref().map(Client::session_id);
-        let servers = proxy(named.client_addr(), session, stranger.take_if(|_| ends_with_ours));
-        shell.fails(&format!("undelete --yes /app --servers {servers}"), "OXKEEPER_ADMIN names");
-        assert!(connect(named.client_addr()).get_children("/app", false).is_err());
-    }
-}
-
-/// A server where `/app` and `/app/NAME` were deleted, and its admin port.
-fn with_a_deletion(shell: &mut Shell, name: &str) -> (ServerProcess, String) {
-    let server = shell.start(name, ServerOptions::new());
-    create(&mut connect(server.client_addr()), &format!("/app /app/{name}"));
-    delete_all(shell, &server, "/app");
-    let admin = shell.env.iter().rfind(|(key, _)| *key == "OXKEEPER_ADMIN").unwrap();
-    (server, admin.1.clone())
-}
-
-/// Passes on sessions but no four-letter words, so that the server does not tell its admin port.
-/// The clients are told that their session is `session`. `companion` ends with the first of them.
-fn proxy(server: SocketAddr, session: Option<SessionId>, companion: Option<Client>) -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap();
-    let companion = Arc::new(Mutex::new(companion));
-    let serve = move |client: TcpStream| {
-        let mut first = [1];
-        if client.peek(&mut first).is_err() || first != [0] {
-            return;
-        }
-        let server = TcpStream::connect(server).unwrap();
-        let back = (server.try_clone().unwrap(), client.try_clone().unwrap());
-        for ((mut from, mut to), session) in [((client, server), None), (back, session)] {
-            let companion = companion.lock().unwrap().take();
-            thread::spawn(move || {
-                let _companion = companion;
-                if let Some(session) = session {
-                    // The length, the protocol version, the timeout and the session id.
-                    let mut start = [0; 20];
-                    from.read_exact(&mut start)?;
-                    start[12..].copy_from_slice(&session.0.to_be_bytes());
-                    to.write_all(&start)?;
-                }
-                io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both))
-            });
-        }
-    };
-    thread::spawn(move || {
-        for client in listener.incoming().flatten() {
-            // One connection may be silent while its client asks a question on another.
-            let serve = serve.clone();
-            thread::spawn(move || serve(client));
-        }
-    });
-    address
-}
-
-#[test]
-fn the_variable_names_the_admin_port_of_a_server_that_does_not_tell_it() {
-    let mut shell = Shell::new();
-    let server = shell.start("data", ServerOptions::new());
-    let mut client = connect(server.client_addr());
-    create(&mut client, "/app /app/a");
-    delete_all(&shell, &server, "/app");
-    let servers = proxy(server.client_addr(), None, None);
-    shell.fails(&format!("session list --servers {servers}"), "cannot find the admin port");
-    let _other = shell.start("other", ServerOptions::new());
-    let admins = shell.env.iter().rev().filter(|(name, _)| *name == "OXKEEPER_ADMIN");
-    let admins = Vec::from_iter(admins.map(|(_, address)| address.as_str())).join(",");
-    shell.env.push(("OXKEEPER_ADMIN", admins));
-    shell.run(&format!("undelete --yes /app --servers {servers}"));
-    assert_eq!(client.get_children("/app", false).unwrap(), ["a"]);
 }
 
 #[test]

@@ -104,11 +104,7 @@ pub(super) fn no_leader(evidence: &Evidence) -> Vec<Problem> {
 
 /// The symptom `what` with its cause, if the server names one or is shut out.
 fn reported(evidence: &Evidence, server: &Server, what: &str) -> Option<Problem> {
-    let id = server.ports.as_ref().and_then(|ports| ports.id);
-    let surveyed = id.and_then(|id| evidence.reported.list.member(id)?.wait_reason.as_ref());
-    let Some(reason) = server.wait_reason.as_ref().or(surveyed) else {
-        return joining::barred(evidence, server, what);
-    };
+    let Some(reason) = &server.wait_reason else { return joining::barred(evidence, server, what) };
     let (cause, fix) = reason.split_once(". ").unwrap_or((reason, DATA_FIX));
     let next = evidence.installation.query(server, "srvr");
     let found = Problem::new(Severity::Broken, server.address(), format!("{what}: {cause}"), next);

@@ -135,7 +135,10 @@ impl Server {
             return;
         }
         // This answer has the id and the role together, so both are of one server behind a balancer.
-        if let Some(answer) = ask(Standing::ARGUMENT).filter(|it| Standing::parse(it).is_some()) {
+        if let Some(answer) = ask(Standing::ARGUMENT)
+            && let Some(standing) = Standing::parse(&answer)
+        {
+            self.wait_reason = standing.wait_reason.as_deref().map(ops::escape_controls);
             self.responses.insert("srvr", answer);
         }
         if self.is_oxkeeper() {
@@ -233,7 +236,7 @@ impl Server {
     pub(super) fn add(&mut self, view: &AdminView) {
         self.clock_ahead_ms = view.clock_ahead_ms;
         // A server that does not serve does not tell its client port.
-        if self.is_zookeeper() && !self.is_serving() {
+        if self.is_zookeeper() && !self.is_serving() && self.wait_reason.is_none() {
             self.wait_reason.clone_from(&view.wait_reason);
         }
         if view.client_port == Some(self.port) {

@@ -264,7 +264,11 @@ fn the_stored_list_waits_for_disk_space() {
     ensemble.wait_until_all_serve().unwrap();
     ensemble.set_disk_space(id, false).unwrap();
     let next = ask_as(&mut client, &join(ensemble.spec(id))).unwrap();
-    ensemble.wait_until("it waits", |it| it.output(id).contains("logs no writes")).unwrap();
+    let followers = |it: &Ensemble| testkit::probe::metric(it.addr(leader), "zk_synced_followers");
+    ensemble
+        .wait_until("it acknowledges nothing", |it| followers(it).is_ok_and(|count| count == 1))
+        .unwrap();
+    assert!(!fs::read_to_string(&file).unwrap().contains(&next));
     ensemble.set_disk_space(id, true).unwrap();
     let is_stored = |_: &Ensemble| fs::read_to_string(&file).unwrap().contains(&next);
     ensemble.wait_until("the list is stored", is_stored).unwrap();
