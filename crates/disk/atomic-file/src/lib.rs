@@ -1,10 +1,13 @@
 //! Writes a whole file, so that a reader or a crash finds either all of it or what was there before.
 
-use std::fs::{self, File};
+use std::fs::{self, DirEntry, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;
+use std::time::Duration;
 
 use tempfile::{Builder, NamedTempFile};
+
+const ABANDONED_AFTER: Duration = Duration::from_secs(60);
 
 /// Who may read a file, on Unix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -17,8 +20,7 @@ pub enum Readers {
     All,
 }
 
-/// Creates or replaces a file durably, and returns it open for appending. One process at a time may
-/// write a file.
+/// Creates or replaces a file durably, and returns it open for appending.
 ///
 /// # Errors
 /// Those of the file system. No temporary file is left, and the call can be repeated.
@@ -69,17 +71,28 @@ fn stage(path: &Path, content: &[u8], readers: Readers) -> io::Result<NamedTempF
     } else {
         0o600
     }));
-    // The name is fixed, so that the next write removes what a crash has left.
-    let staged = path.with_added_extension("tmp");
-    let _ = fs::remove_file(&staged);
-    let name = staged.file_name().unwrap_or_default();
-    let mut file = builder.prefix(name).rand_bytes(0).tempfile_in(parent(path))?;
+    // The rest of the name is random, so that two writers never publish each other's file.
+    let prefix = format!("{}.oxkeeper-tmp-", path.file_name().unwrap_or_default().display());
+    remove_abandoned(parent(path), &prefix);
+    let mut file = builder.prefix(&prefix).tempfile_in(parent(path))?;
     #[cfg(unix)]
     if readers == Readers::All {
         file.as_file().set_permissions(Permissions::from_mode(0o644))?;
     }
     file.as_file_mut().write_all(content)?;
     file.as_file().sync_all().map(|()| file)
+}
+
+/// Removes what a crash has left. A writer that is merely that slow gets an error.
+fn remove_abandoned(dir: &Path, prefix: &str) {
+    let is_abandoned = |entry: &DirEntry| {
+        let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
+        entry.file_name().to_string_lossy().starts_with(prefix) && age() > Some(ABANDONED_AFTER)
+    };
+    for entry in fs::read_dir(dir).into_iter().flatten().flatten().filter(is_abandoned) {
+        // The next write tries again.
+        let _ = fs::remove_file(entry.path());
+    }
 }
 
 fn parent(path: &Path) -> &Path {
@@ -97,7 +110,8 @@ mod tests {
     fn a_file_is_replaced_only_on_request_and_nothing_else_is_left() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
-        fs::write(dir.path().join("file.tmp"), "left by a crash").unwrap();
+        let abandoned = File::create(dir.path().join("file.oxkeeper-tmp-abc123")).unwrap();
+        abandoned.set_modified(std::time::UNIX_EPOCH).unwrap();
         create(&path, b"first", Readers::All).unwrap();
         assert_eq!(
             create(&path, b"second", Readers::All).unwrap_err().kind(),
@@ -108,6 +122,16 @@ mod tests {
         assert_eq!(fs::read_dir(&dir).unwrap().count(), 1);
         #[cfg(unix)]
         assert_eq!(std::os::unix::fs::MetadataExt::mode(&fs::metadata(&path).unwrap()) & 0o077, 0);
+    }
+
+    #[test]
+    fn each_of_two_writers_publishes_its_own_content() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("file");
+        let first = stage(&path, b"first", Readers::Usual).unwrap();
+        let _second = stage(&path, b"second", Readers::Usual).unwrap();
+        first.persist(&path).unwrap();
+        assert_eq!(fs::read(&path).unwrap(), b"first");
     }
 
     #[test]

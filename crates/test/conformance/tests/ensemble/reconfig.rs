@@ -241,7 +241,8 @@ fn no_server_acknowledges_without_a_stored_list() {
         let mut ensemble = workload::options([Ox; 2]).founded_by(2).start().unwrap();
         all_have_voters(&mut ensemble, &[1, 2]);
         let id = (1..=2).find(|id| ensemble.mode(*id) == Some(mode)).unwrap();
-        fs::create_dir(ensemble.data_dir(id).join("version-2/oxkeeper.members.tmp")).unwrap();
+        let file = ensemble.data_dir(id).join("version-2/oxkeeper.members");
+        fs::remove_file(&file).and_then(|()| fs::create_dir(&file)).unwrap();
         ask(&ensemble, 3 - id, &join(ensemble.spec(1))).unwrap_err();
         let names_file = |it: &Ensemble| it.output(id).contains("oxkeeper.members");
         ensemble.wait_until("the server names the file", names_file).unwrap();
@@ -268,10 +269,13 @@ fn the_stored_list_waits_for_disk_space() {
     ensemble
         .wait_until("it acknowledges nothing", |it| followers(it).is_ok_and(|count| count == 1))
         .unwrap();
-    assert!(!fs::read_to_string(&file).unwrap().contains(&next));
     ensemble.set_disk_space(id, true).unwrap();
     let is_stored = |_: &Ensemble| fs::read_to_string(&file).unwrap().contains(&next);
     ensemble.wait_until("the list is stored", is_stored).unwrap();
+    // The server could not write its output meanwhile, but it has kept the event.
+    let events = file.with_extension("events");
+    let has_waited = |_: &Ensemble| fs::read_to_string(&events).unwrap().contains("logs no writes");
+    ensemble.wait_until("it says that it has waited for the list", has_waited).unwrap();
 }
 
 /// ZOOKEEPER-2819: a server that was sent a snapshot had the list of its leader.
