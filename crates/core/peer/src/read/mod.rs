@@ -431,16 +431,18 @@ impl<'a> Read<'a> {
             Some(prefix) if !matches!(java_trim(prefix), "" | "/") => prefix,
             _ => "",
         };
-        // The tree is locked meanwhile, so the paths are neither collected nor sorted.
-        let (count_at, mut count) = (out.len(), 0_i32);
-        out.put_i32(count);
+        // The tree is locked meanwhile, so the paths share one allocation.
+        let (mut text, mut paths) = (String::new(), Vec::new());
         self.tree.each_ephemeral(self.client.session, |path, _| {
             if path.starts_with(prefix) {
-                out.put_string(Some(path));
-                count += 1;
+                paths.push(text.len()..text.len() + path.len());
+                text.push_str(path);
             }
         });
-        out[count_at..][..size_of::<i32>()].copy_from_slice(&count.to_be_bytes());
+        // Every server gives the same answer.
+        paths.sort_by_key(|path| &text.as_bytes()[path.clone()]);
+        out.put_count(Some(paths.len()));
+        paths.into_iter().for_each(|path| out.put_string(Some(&text[path])));
     }
 
     fn who_am_i(&self, out: &mut Vec<u8>) {
