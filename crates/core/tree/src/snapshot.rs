@@ -1,4 +1,4 @@
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
@@ -11,6 +11,8 @@ use crate::node::{NONE, Node};
 
 /// Saved nodes are kept in one table for this many slots, which bounds the pause of a resize.
 const TABLE_SLOTS: u32 = 4096;
+/// Skipping this many slots takes about as long as emitting one node.
+const SKIPPED_PER_NODE: u32 = 32;
 
 /// The parts of a snapshot other than its nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,15 +43,23 @@ pub struct SnapshotNode<'a> {
 /// How far the walk over a snapshot is. One cursor per snapshot.
 #[derive(Default)]
 pub struct SnapshotCursor {
-    /// The next slot to look at.
+    /// The nodes in all slots below this one are emitted.
     next: u32,
-    /// The nodes already emitted, including parents emitted ahead of `next`.
-    done: BitSet,
+    descent: Option<Descent>,
     /// The path of `prefix_of`, then a name.
     path: String,
     prefix_of: Option<u32>,
     prefix_len: usize,
     chain: Vec<u32>,
+}
+
+/// A depth-first walk along the links of the present tree, because a tree loads fastest in that order.
+/// It misses the nodes that are deleted meanwhile, so the sweep over the slots has the last word.
+#[derive(Clone, Copy)]
+struct Descent {
+    top: u32,
+    /// The node that was emitted last.
+    last: u32,
 }
 
 /// The remains of a snapshot. Dropping it can be slow, so do that off the request path.
@@ -74,8 +84,11 @@ pub(crate) struct Snapshot {
     slots: u32,
     saved: Vec<HashMap<u32, Node, FixedState>>,
     memory_bytes: usize,
-    /// All slots below have been walked; their old content is not needed any more.
-    walked: AtomicU32,
+    /// The last transaction in it.
+    zxid: Zxid,
+    /// A bit for each slot that is emitted, and whose old content is not needed any more. The walk sets
+    /// them while it only reads the tree.
+    walked: Vec<AtomicU64>,
 }
 
 impl DataTree {
@@ -89,9 +102,10 @@ impl DataTree {
             used: self.arena.used().clone(),
             slots,
             saved: (0..slots.div_ceil(TABLE_SLOTS)).map(|_| HashMap::default()).collect(),
-            // `used`, and `done` in the cursor.
+            // `used` and `walked`.
             memory_bytes: 2 * slots.div_ceil(8) as usize,
-            walked: AtomicU32::new(0),
+            zxid: self.last_processed,
+            walked: (0..slots.div_ceil(64)).map(|_| AtomicU64::new(0)).collect(),
         });
         Some(SnapshotPlan {
             zxid: self.last_processed,
@@ -101,8 +115,8 @@ impl DataTree {
         })
     }
 
-    /// Emits the snapshot's nodes: the root first, parents before children. It visits about
-    /// `budget_nodes` slots and returns true when done. Transactions may be applied between calls.
+    /// Emits the snapshot's nodes: the root first, parents before children. It emits about
+    /// `budget_nodes` nodes and returns true when done. Transactions may be applied between calls.
     pub fn walk_snapshot(
         &self,
         cursor: &mut SnapshotCursor,
@@ -111,16 +125,21 @@ impl DataTree {
     ) -> bool {
         let Some(snapshot) = &self.snapshot else { return true };
         let view = View { arena: &self.arena, snapshot };
-        let budget = u32::try_from(budget_nodes.max(1)).unwrap_or(u32::MAX);
-        let stop = cursor.next.saturating_add(budget).min(snapshot.slots);
-        while cursor.next < stop {
-            if snapshot.used.contains(cursor.next) {
-                view.emit(cursor, out);
+        for _ in 0..budget_nodes.max(1) {
+            cursor.descent = cursor.descent.and_then(|descent| view.descend(descent));
+            if cursor.descent.is_none() {
+                let stop = cursor.next.saturating_add(SKIPPED_PER_NODE).min(snapshot.slots);
+                let pending = (cursor.next..stop).find(|id| snapshot.is_pending(*id));
+                cursor.next = pending.map_or(stop, |id| id + 1);
+                cursor.descent = pending.map(|id| Descent { top: id, last: id });
             }
-            cursor.next += 1;
+            match cursor.descent {
+                Some(Descent { last, .. }) => view.emit(last, cursor, out),
+                None if cursor.next == snapshot.slots => return true,
+                None => {}
+            }
         }
-        snapshot.walked.store(cursor.next, Ordering::Relaxed);
-        cursor.next == snapshot.slots
+        false
     }
 
     /// Ends the snapshot, finished or not.
@@ -152,8 +171,20 @@ impl Snapshot {
         self.saved[(id / TABLE_SLOTS) as usize].get(&id)
     }
 
+    /// Whether the slot has a node of the snapshot that is not emitted yet.
+    fn is_pending(&self, id: u32) -> bool {
+        self.used.contains(id)
+            && self.walked[id as usize / 64].load(Ordering::Relaxed) >> (id % 64) & 1 == 0
+    }
+
+    fn mark_walked(&self, id: u32) {
+        // There is one walker, so this needs no atomic update.
+        let word = &self.walked[id as usize / 64];
+        word.store(word.load(Ordering::Relaxed) | 1 << (id % 64), Ordering::Relaxed);
+    }
+
     fn keep(&mut self, arena: &Arena, id: u32) {
-        if id >= *self.walked.get_mut() {
+        if self.is_pending(id) {
             self.keep_removed(arena, id);
         }
     }
@@ -162,7 +193,7 @@ impl Snapshot {
         if !self.used.contains(id) {
             return;
         }
-        let walked = id < *self.walked.get_mut();
+        let walked = !self.is_pending(id);
         let table = &mut self.saved[(id / TABLE_SLOTS) as usize];
         if table.contains_key(&id) {
             return;
@@ -189,18 +220,40 @@ struct View<'a> {
 }
 
 impl View<'_> {
-    /// Emits the node in the cursor's slot, after any ancestors not yet emitted.
-    fn emit(&self, cursor: &mut SnapshotCursor, out: &mut dyn FnMut(SnapshotNode<'_>)) {
-        cursor.chain.clear();
-        let mut id = cursor.next;
-        while id != NONE && !cursor.done.contains(id) {
+    /// The next step of a descent; `None` at its end, or if its last node was deleted.
+    fn descend(&self, Descent { top, last }: Descent) -> Option<Descent> {
+        // Siblings are linked in the order of their creation, so a new one ends the list.
+        let is_old =
+            |id| self.arena.used().contains(id) && self.arena[id].czxid <= self.snapshot.zxid;
+        let is_next = |id| self.snapshot.is_pending(id) && is_old(id);
+        if !is_old(last) {
+            return None;
+        }
+        let (mut id, mut next) = (last, self.arena[last].first_child());
+        while !is_next(next) {
+            if id == top || id == NONE {
+                return None;
+            }
+            (id, next) = (self.arena[id].parent, self.arena[id].next);
+        }
+        Some(Descent { top, last: next })
+    }
+
+    /// Emits a node, after any ancestors not yet emitted.
+    fn emit(
+        &self,
+        mut id: u32,
+        cursor: &mut SnapshotCursor,
+        out: &mut dyn FnMut(SnapshotNode<'_>),
+    ) {
+        while self.snapshot.is_pending(id) {
             cursor.chain.push(id);
             id = self.node(id).parent;
         }
         while let Some(id) = cursor.chain.pop() {
             self.set_path(cursor, id);
             self.emit_one(id, &cursor.path, out);
-            cursor.done.set(id);
+            self.snapshot.mark_walked(id);
         }
     }
 

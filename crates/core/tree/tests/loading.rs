@@ -167,11 +167,26 @@ fn a_parent_that_was_walked_and_removed_still_names_its_children() {
     let expected = dump(&world.tree);
     let plan = world.tree.begin_snapshot().unwrap();
     let (mut cursor, mut seen) = (SnapshotCursor::default(), Dump::new());
-    walk(&world.tree, &mut cursor, 6, &plan.acls, &mut seen);
-    assert!(seen.contains_key("/b") && !seen.contains_key("/a/child"));
+    walk(&world.tree, &mut cursor, 5, &plan.acls, &mut seen);
+    assert!(seen.contains_key("/a") && !seen.contains_key("/a/child"));
     for txn in [delete("/a/child"), delete("/a"), create("/c"), create("/c/d")] {
         world.done(&txn);
     }
     assert!(walk(&world.tree, &mut cursor, 9, &plan.acls, &mut seen));
     assert_eq!(seen, expected);
+}
+
+#[test]
+fn a_tree_that_grew_in_mixed_order_is_walked_depth_first() {
+    let mut world = World::new();
+    for path in ["/a", "/b", "/a/1", "/b/1", "/a/2", "/b/1/x", "/a/1/x"] {
+        world.done(&create(path));
+    }
+    world.tree.begin_snapshot().unwrap();
+    let (mut cursor, mut paths) = (SnapshotCursor::default(), Vec::new());
+    for number in 0..11 {
+        world.tree.walk_snapshot(&mut cursor, 1, &mut |node| paths.push(node.path.to_owned()));
+        world.done(&create(&format!("/a/new-{number}")));
+    }
+    assert_eq!(paths[4..], ["/a", "/a/1", "/a/1/x", "/a/2", "/b", "/b/1", "/b/1/x"]);
 }
