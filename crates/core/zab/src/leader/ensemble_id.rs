@@ -32,21 +32,15 @@ impl Leader {
     /// a quorum can store it: Java servers cannot, and would let a later leader assign another one.
     pub(super) fn choose_ensemble_id(&mut self) {
         let extension = |peer: &Peer| peer.identity.and_then(|identity| identity.extension);
+        // A learner's id stands for this history only if no restore can lie between their epochs.
         let identities = self.peers.values().filter_map(|peer| peer.identity);
-        let with_id = Vec::from_iter(
-            identities.filter_map(|it| Some((it.accepted, it.extension?.ensemble?))),
-        );
-        // A learner's id stands for this history only if no restore can lie between their epochs. It
-        // may still be this history's, so none is assigned beside it.
-        let of_learners = with_id
-            .iter()
-            .filter(|(accepted, _)| !Recovery::may_separate(accepted.0.into(), self.own.current));
-        let known = Vec::from_iter(self.ensemble.into_iter().chain(of_learners.map(|(_, id)| *id)));
+        let of_learners = identities
+            .filter(|it| !Recovery::may_separate(it.accepted.0.into(), self.own.current))
+            .filter_map(|it| it.extension?.ensemble);
+        let known: Vec<EnsembleId> = self.ensemble.into_iter().chain(of_learners).collect();
         let confirmed = known.iter().find(|id| id.is_confirmed).copied();
-        let may_assign = self.new_ensemble_id != 0 && with_id.is_empty();
-        let new =
-            may_assign.then_some(EnsembleId { value: self.new_ensemble_id, is_confirmed: false });
-        let unconfirmed = known.first().copied().or(new);
+        let new = EnsembleId { value: self.new_ensemble_id, is_confirmed: false };
+        let unconfirmed = Some(known.first().copied().unwrap_or(new)).filter(|id| id.value != 0);
         // An oracle may let each of two voters lead alone.
         let is_storable = self.quorums.alone().is_none()
             && self.is_quorum_with_me(|_, peer| extension(peer).is_some());

@@ -6,7 +6,7 @@ use proto::ServerId;
 use super::Output;
 use super::machine::{Member, Role};
 use crate::disk::DiskCommand;
-use crate::integrity::{EnsembleId, Integrity};
+use crate::integrity::EnsembleId;
 use crate::{Epoch, Recovery};
 
 impl Member {
@@ -20,11 +20,11 @@ impl Member {
         EnsembleId::confirmed(self.own_ensemble())
     }
 
-    /// The id to assign as a leader if no learner has one; 0 for none. An ensemble that has
-    /// run before gets one only if no server has an older one, which would then count as foreign.
+    /// The id to assign as a leader if no learner has one; 0 for none. A history that has had a
+    /// leader gets one only if no server has an older one, which would then count as foreign.
     pub(super) fn new_ensemble_id(&self) -> u64 {
         let voters = self.quorums.voters();
-        if self.current_epoch() == Epoch::ZERO || self.integrity() == Integrity::New {
+        if self.current_epoch() == Epoch::ZERO {
             return self.settings.new_ensemble_id;
         }
         let has_none = |server: ServerId| server == self.me || self.without_id.contains(&server);
@@ -35,8 +35,8 @@ impl Member {
     }
 
     /// Under a leader without an id, such as Java, a server keeps its own only if the epochs prove that
-    /// no restore or recovery lies between. A gap has other causes too, but to have no id is always
-    /// safe: Java's rules hold then, and the next leader with an id passes it on.
+    /// no restore or recovery lies between. A gap has other causes too. Without an id, Java's rules
+    /// hold until the next leader with an id passes it on.
     pub(super) fn give_up_id_beyond_restore(&mut self, epoch: Epoch) {
         let has_leader_without_id =
             self.learner().is_some_and(|(learner, _)| learner.leaders_ensemble().is_none());

@@ -111,11 +111,9 @@ fn a_leader_takes_a_learners_id_only_if_no_restore_can_lie_between_them() {
 }
 
 #[test]
-fn only_files_that_have_promised_nothing_get_an_id_while_a_voter_is_absent() {
-    for epoch in [0, 2] {
-        assert_eq!(announced(epoch, Integrity::New, None).map(|id| id.value), Some(NEW));
-    }
-    assert_eq!(announced(2, Integrity::Intact, None), None);
+fn only_a_history_that_has_had_no_leader_gets_an_id_while_a_voter_is_absent() {
+    assert_eq!(announced(0, Integrity::New, None).map(|id| id.value), Some(NEW));
+    assert_eq!(announced(2, Integrity::New, None), None);
 }
 
 #[test]
