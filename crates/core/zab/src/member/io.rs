@@ -224,7 +224,7 @@ pub enum Sickness {
     Starved,
 }
 
-/// What decides whether the clients of a role can stay connected.
+/// What matters of a role after its end, above all for whether its clients can stay connected.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct EndedRole {
     /// Its epoch.
@@ -237,4 +237,6 @@ pub struct EndedRole {
     pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].
     pub logs_session_moves: bool,
+    /// Whether it was that of a leader that no quorum joined.
+    pub has_led_in_vain: bool,
 }

@@ -633,6 +633,7 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
+                has_led_in_vain: false,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
@@ -640,6 +641,7 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: leader_lag_ms,
                 logs_session_moves: self.settings.limits.keeps_clients,
+                has_led_in_vain: matches!(&role, Role::Leading(leader) if !leader.was_established()),
             },
         };
         if self.ended_role.disk_lag_ms > self.settings.limits.patience_ms() {

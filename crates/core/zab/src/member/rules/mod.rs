@@ -268,8 +268,11 @@ fn other_candidate(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
     let chosen = |report: &Report| report.vote.map(|(candidate, _)| candidate);
     let stands = |server, report: &Report| {
         // The two have chosen each other. That voter finds no leader here, and will look again.
-        let is_crossed = chosen(voters.own) == Some(server) && chosen(report) == Some(voters.me);
-        (report.state == ServerState::Looking || is_crossed)
+        let is_crossed = chosen(report) == Some(voters.me);
+        // It has counted this server's vote first, and waits to be joined.
+        let has_just_won = report.state == ServerState::Leading && !report.health().serves;
+        let is_still_chosen = chosen(voters.own) == Some(server) && (is_crossed || has_just_won);
+        (report.state == ServerState::Looking || is_still_chosen)
             && report.is_intact()
             && !report.health().has_given_way
             && !is_foreign(report, voters.own)
