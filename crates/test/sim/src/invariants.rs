@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use membership::quorum::Quorums;
-use proto::{ServerId, Zxid};
+use proto::{ServerId, Zxid, xid};
 use zab::Epoch;
 
 use crate::Violation;
 use crate::drive::Record;
-use crate::entry::{Entry, agree, holds, last_zxid};
+use crate::entry::{Entry, agree, count_upto, holds, last_zxid, upto};
 
 /// What votes are compared by: peer epoch, zxid, whether the candidate votes in the list in force,
 /// and id.
@@ -53,6 +53,17 @@ impl Invariants {
         if !ok {
             self.violated(at_ms, rule, what());
         }
+    }
+
+    /// Whether a client that has seen `seen` lacks anything up to `wanted`, other than the records of
+    /// reconnects. Those change no data, and a sync does not wait for them.
+    pub(crate) fn has_change_between(&self, seen: Zxid, wanted: Zxid) -> bool {
+        let is_reconnect = |entry: &Entry| {
+            entry.decode().is_ok_and(|record| record.header.cxid == xid::SESSION_MOVE)
+        };
+        let known = upto(&self.committed, wanted);
+        let mut missed = known.iter().skip(count_upto(known, seen));
+        seen < wanted && (last_zxid(known) < wanted || !missed.all(is_reconnect))
     }
 
     /// A server considers `history` committed.

@@ -262,7 +262,10 @@ impl World {
             it.disconnect();
         }
         let is_write = call.is_write();
-        if call.op == OpCode::Sync && err == 0 && zxid < call.floor {
+        if call.op == OpCode::Sync
+            && err == 0
+            && self.invariants.has_change_between(zxid, call.floor)
+        {
             let what = format!("client {client} syncs up to {zxid}, {} was done", call.floor);
             self.violated("C9 sync", what);
         }

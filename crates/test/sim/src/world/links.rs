@@ -64,8 +64,10 @@ impl World {
         }
         match Notification::decode(&bytes) {
             Ok(mut notification) => {
-                // Java neither sends a status nor reads one.
-                if self.is_like_java(from) || self.is_like_java(to) {
+                // Java neither sends a status nor reads one. But after a wipe its stand-in waits for the
+                // best history, as our servers do, and must not take a voter without a vote for empty.
+                let is_needed = notification.zxid < Zxid::ZERO && self.not_intact().contains(&to);
+                if self.is_like_java(from) || (self.is_like_java(to) && !is_needed) {
                     notification.status = None;
                 }
                 let Notification { state, leader, zxid, round, peer_epoch, .. } = &notification;
