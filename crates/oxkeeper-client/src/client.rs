@@ -30,8 +30,9 @@ pub struct Client {
     next_watcher: Arc<AtomicU64>,
     /// Whether a server has refused `getChildrenPaginated`.
     pub(crate) lacks_paging: Arc<AtomicBool>,
-    /// Whether a leader has refused a [guard](proto::guard) that was right.
-    pub(crate) lacks_guards: Arc<AtomicBool>,
+    /// The [connection](Client::connections) on which a leader has last refused a right
+    /// [guard](proto::guard). Such a leader's clients all connect again when it is replaced.
+    pub(crate) unguarded_connection: Arc<AtomicU64>,
 }
 
 /// What another client needs to resume a session; see [`Options::resume`].
@@ -60,7 +61,7 @@ impl Client {
         ConnectString { servers, chroot }: ConnectString,
     ) -> Self {
         let servers = servers.into();
-        let (next_watcher, lacks_paging, lacks_guards) = Default::default();
+        let (next_watcher, lacks_paging, unguarded_connection) = Default::default();
         Client {
             commands,
             status,
@@ -69,7 +70,7 @@ impl Client {
             is_linearizable: false,
             next_watcher,
             lacks_paging,
-            lacks_guards,
+            unguarded_connection,
         }
     }
 
@@ -81,6 +82,11 @@ impl Client {
     /// The current connection state.
     pub fn state(&self) -> State {
         self.status.borrow().state
+    }
+
+    /// How often the client has connected, which is the number of its present connection.
+    pub(crate) fn connections(&self) -> u64 {
+        self.status.borrow().connections
     }
 
     /// The current session.

@@ -41,7 +41,8 @@ impl Client {
             let Some(new) = change(old.bytes().unwrap_or_default()) else { return Ok(None) };
             let read = stat.mzxid;
             while stat.mzxid == read {
-                let is_guarded = !self.lacks_guards.load(Relaxed);
+                let connection = self.connections();
+                let is_guarded = self.unguarded_connection.load(Relaxed) != connection;
                 let expected = if is_guarded { guard::of_value(read) } else { stat.version };
                 match self.set(path, &new, Some(expected)).await {
                     Err(error) if error.code() == ErrorCode::BadVersion => {}
@@ -49,7 +50,9 @@ impl Client {
                 }
                 (old, stat) = self.get(path).await?;
                 // Only a leader that knows no guards refuses one for a node that has not changed.
-                self.lacks_guards.fetch_or(stat.mzxid == read, Relaxed);
+                if stat.mzxid == read {
+                    self.unguarded_connection.store(connection, Relaxed);
+                }
             }
         }
     }

@@ -34,6 +34,8 @@ pub(crate) struct Status {
     /// Why the last connection or connection attempt failed.
     pub last_error: Option<String>,
     pub valid_until: Option<Instant>,
+    /// How often the client has connected.
+    pub connections: u64,
 }
 
 /// The most commands handled before the socket is polled again.
@@ -51,6 +53,7 @@ pub(crate) fn spawn(
         session: machine.session().clone(),
         last_error: None,
         valid_until: None,
+        connections: 0,
     };
     let (sender, status) = watch::channel(status);
     let driver = Driver {
@@ -217,6 +220,7 @@ impl Driver {
             status.session = self.machine.session().clone();
             if state.is_connected() {
                 status.last_error = None;
+                status.connections += 1;
             }
         });
         self.trace(state);
