@@ -27,7 +27,7 @@ const BOOKKEEPING: &[&str] = &[
 /// The value of `--exclude`.
 #[derive(Debug, Clone)]
 pub(super) struct Pattern {
-    names: Vec<String>,
+    names: Vec<WildMatch>,
     /// Whether it matches only from the top of the directory.
     is_anchored: bool,
 }
@@ -39,31 +39,31 @@ impl Pattern {
             Some(rest) => (rest, false),
             None => (whole.trim_start_matches("./").trim_start_matches('/'), whole.contains('/')),
         };
-        let names: Vec<_> = rest.split('/').map(str::to_owned).collect();
-        let is_odd =
-            |name: &String| matches!(name.as_str(), "" | "." | "..") || name.contains("**");
+        let names: Vec<_> = rest.split('/').collect();
+        let is_odd = |name: &&str| matches!(*name, "" | "." | "..") || name.contains("**");
         if names.iter().any(is_odd) || text.contains(['[', '{', '\\', ',']) || text.starts_with('!')
         {
             return Err("expected a name such as '*.bak', or a path below DIR such as \
                         'certs/*.key'; the wildcards are * and ?, and the option may be repeated"
                 .to_owned());
         }
-        Ok(Pattern { names, is_anchored })
+        Ok(Pattern { names: names.into_iter().map(WildMatch::new).collect(), is_anchored })
     }
 
     /// Refuses a pattern that begins with the pushed directory or with the subtree's root, as a
     /// shell completes it. It would match nothing, and the file that was meant would be pushed.
     pub fn check_start(&self, dir: &Path, root: &str) -> Result<(), Failure> {
-        let first = WildMatch::new(&self.names[0]);
+        let first = &self.names[0];
         let is_first = |entry: fs::DirEntry| first.matches(&entry.file_name().to_string_lossy());
         if !self.is_anchored || fs::read_dir(dir).into_iter().flatten().flatten().any(is_first) {
             return Ok(());
         }
         let real = |path: &str| fs::canonicalize(path).ok();
         let dir = fs::canonicalize(dir).ok();
-        for end in (1..self.names.len()).rev() {
-            let start = self.names[..end].join("/");
-            let rest = self.names[end..].join("/");
+        let names = Vec::from_iter(self.names.iter().map(WildMatch::pattern));
+        for end in (1..names.len()).rev() {
+            let start = names[..end].join("/");
+            let rest = names[end..].join("/");
             let absolute = format!("/{start}");
             if absolute == root || dir.is_some() && [real(&start), real(&absolute)].contains(&dir) {
                 return Err(Failure::new(format!(
@@ -78,12 +78,10 @@ impl Pattern {
     pub fn covers(&self, relative: &str) -> bool {
         let names: Vec<_> = relative.split('/').collect();
         let starts = if self.is_anchored { 1 } else { names.len() };
-        names.windows(self.names.len()).take(starts).any(|names| {
-            self.names
-                .iter()
-                .zip(names)
-                .all(|(pattern, name)| WildMatch::new(pattern).matches(name))
-        })
+        names
+            .windows(self.names.len())
+            .take(starts)
+            .any(|names| self.names.iter().zip(names).all(|(pattern, name)| pattern.matches(name)))
     }
 }
 

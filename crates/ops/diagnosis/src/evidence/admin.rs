@@ -20,8 +20,6 @@ pub(super) struct AdminView {
     pub(super) client_port: Option<u16>,
     /// How far its clock is ahead of ours; good to about a second.
     pub(super) clock_ahead_ms: Option<i64>,
-    /// Why an Oxkeeper server elects no leader, if the cause is in the voters' data.
-    pub(super) wait_reason: Option<String>,
     /// The responses, converted to the format of the four-letter words.
     pub(super) responses: BTreeMap<&'static str, String>,
 }
@@ -33,7 +31,6 @@ impl AdminView {
         let before_ms = now_ms();
         let Some(answer) = get(host, port, "configuration", timeout) else { return view };
         view.clock_ahead_ms = answer.date_ms.map(|date| ahead_ms(date, before_ms, now_ms()));
-        view.wait_reason = get_path(host, port, "/readyz", timeout).and_then(wait_reason);
         let Some(settings) = body(&answer) else { return view };
         view.client_port = number(&settings["client_port"]).and_then(|port| port.try_into().ok());
         if view.client_port.is_none() {
@@ -81,17 +78,14 @@ struct Answer {
 }
 
 fn get(host: &str, port: u16, command: &str, timeout: Duration) -> Option<Answer> {
-    get_path(host, port, &format!("/commands/{command}"), timeout)
-}
-
-fn get_path(host: &str, port: u16, path: &str, timeout: Duration) -> Option<Answer> {
+    let path = format!("/commands/{command}");
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
     let url = parse_url(&format!("http://{host}:{port}")).ok()?;
     let client = Options::default().open(vec![url.clone()]).ok()?;
     // A name lookup that still hangs at the end is not awaited.
     let answer = ops::runtime::run(Duration::ZERO, async {
         let mut response =
-            client.request(Method::GET, &url, path).timeout(timeout).send().await.ok()?;
+            client.request(Method::GET, &url, &path).timeout(timeout).send().await.ok()?;
         let date = response.headers().get("date").and_then(|date| date.to_str().ok());
         let date = date.and_then(|date| jiff::fmt::rfc2822::parse(date).ok());
         let mut body = Vec::new();
@@ -107,13 +101,6 @@ fn get_path(host: &str, port: u16, path: &str, timeout: Duration) -> Option<Answ
 
 fn body(answer: &Answer) -> Option<Value> {
     serde_json::from_slice(&answer.body).ok()
-}
-
-fn wait_reason(answer: Answer) -> Option<String> {
-    let rest =
-        str::from_utf8(&answer.body).ok()?.strip_prefix("not ready: there is no leader\n")?;
-    let reason = rest.lines().next()?.trim_start_matches("No leader can be elected: ");
-    Some(reason.to_owned()).filter(|reason| !reason.contains(char::is_control))
 }
 
 fn metrics(numbers: &Value) -> String {

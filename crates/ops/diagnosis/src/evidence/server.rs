@@ -138,7 +138,9 @@ impl Server {
         if let Some(answer) = ask(Standing::ARGUMENT)
             && let Some(standing) = Standing::parse(&answer)
         {
-            self.wait_reason = standing.wait_reason.as_deref().map(ops::escape_controls);
+            self.wait_reason = standing.wait_reason.map(|reason| {
+                ops::escape_controls(reason.trim_start_matches("No leader can be elected: "))
+            });
             self.responses.insert("srvr", answer);
         }
         if self.is_oxkeeper() {
@@ -235,10 +237,6 @@ impl Server {
     /// Adds the clock skew and any missing responses from its host's admin server.
     pub(super) fn add(&mut self, view: &AdminView) {
         self.clock_ahead_ms = view.clock_ahead_ms;
-        // A server that does not serve does not tell its client port.
-        if self.is_zookeeper() && !self.is_serving() && self.wait_reason.is_none() {
-            self.wait_reason.clone_from(&view.wait_reason);
-        }
         if view.client_port == Some(self.port) {
             self.has_resolved_list = !self.responses.contains_key("conf");
             for (word, answer) in &view.responses {
