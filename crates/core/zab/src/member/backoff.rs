@@ -35,6 +35,11 @@ impl Backoff {
         let max_ms = (init_limit_ms.min(epoch_wait_ms) / 2).clamp(0, BACKOFF_MAX_MS);
         doublings.map_or(0, |doublings| max_ms.min(BACKOFF_MIN_MS << doublings.min(10)))
     }
+
+    /// Whether the attempts without a backoff have all failed.
+    pub(super) fn is_active(&self) -> bool {
+        self.attempts > IMMEDIATE_ATTEMPTS
+    }
 }
 
 const REPAIR_BACKOFF_MIN_MS: i64 = 1000;

@@ -252,8 +252,13 @@ impl Member {
         let given_way = self.given_way(now_ms);
         let is_held_down = self.has_given_way() || !given_way.is_empty();
         if let Some((learner, leader)) = self.learner() {
-            let waits = learner.out_of_contact_since_ms().is_some()
-                || (learner.has_waited_in_vain() && !is_held_down);
+            // Followers that fail to join in turns would never complain at the same time otherwise.
+            let cannot_join = self.backoff.is_active()
+                && self.settings.limits.detects_stalls()
+                && self.reports.last(leader).is_some_and(|report| report.health().serves);
+            let is_stalled = learner.has_waited_in_vain() || cannot_join;
+            let waits =
+                learner.out_of_contact_since_ms().is_some() || (is_stalled && !is_held_down);
             self.health.waits_for = waits.then_some(leader);
         }
         self.announce_change(history);
