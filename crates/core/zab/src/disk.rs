@@ -54,7 +54,7 @@ pub enum DiskCommand {
 pub struct SnapshotOrigin {
     /// Becomes [`crate::integrity::Recovered::copy_of`].
     pub leader: Option<ServerId>,
-    /// Whether the old history is known to have transactions that the leader's lacks.
+    /// Whether the old history is known to differ from the leader's, by a transaction or by a digest.
     pub is_other_history: bool,
 }
 

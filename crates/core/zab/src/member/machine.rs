@@ -68,7 +68,7 @@ pub struct Member {
     pub(super) probe: Probe,
     pub(super) health: HealthMonitor,
     pub(super) former: FormerMembers,
-    backoff: Backoff,
+    pub(super) backoff: Backoff,
     /// How often [`Member::yield_without_voters`] has ended a role since a leader was last established.
     pub(super) early_yields: u32,
     pub(super) repairs: Repairs,
@@ -503,7 +503,7 @@ impl Member {
             Output::Leader(leader::Output::Disk(command)) => {
                 self.outputs.push_back(Output::Disk(command));
             }
-            Output::Learner(learner::Output::Disk(command)) => {
+            Output::Learner(learner::Output::Disk(mut command)) => {
                 // The next leader judges this server's id by its promise.
                 if let DiskCommand::PersistAcceptedEpoch(epoch) = command {
                     self.give_up_id_beyond_restore(epoch);
@@ -513,7 +513,9 @@ impl Member {
                 {
                     observers.propose(txn.clone());
                 }
-                if let DiskCommand::InstallSnapshot { origin, .. } = command {
+                if let DiskCommand::InstallSnapshot { origin, .. } = &mut command {
+                    // After a digest mismatch, these files may hold the last right tree.
+                    origin.is_other_history |= self.knows_of_mismatch();
                     self.recovered.copy_of = origin.leader;
                     self.verification = Verification::default();
                 }

@@ -22,14 +22,14 @@ const LEARNER: LearnerId = LearnerId(1);
 /// Far enough from epoch 1 for a restore between them.
 const LATE: u32 = 1 << 20;
 
-struct Script {
+pub(super) struct Script {
     member: Member,
     last: Zxid,
 }
 
 impl Script {
     /// Server 1 of 3, whose history ends in `epoch`.
-    fn new(epoch: u32, integrity: Integrity, ensemble: Option<EnsembleId>) -> Self {
+    pub(super) fn new(epoch: u32, integrity: Integrity, ensemble: Option<EnsembleId>) -> Self {
         let settings = Settings { new_ensemble_id: NEW, ..Settings::default() };
         let member =
             Member::new(ServerId(1), settings, three_voters(), ConfigText::new("version=0"));
@@ -42,12 +42,12 @@ impl Script {
         script
     }
 
-    fn feed(&mut self, now_ms: i64, input: Input) -> Vec<Output> {
+    pub(super) fn feed(&mut self, now_ms: i64, input: Input) -> Vec<Output> {
         self.member.handle(now_ms, input, &Upto(self.last));
         std::iter::from_fn(|| self.member.poll_output()).collect()
     }
 
-    fn notify(
+    pub(super) fn notify(
         &mut self,
         from: i64,
         state: ServerState,

@@ -2,6 +2,7 @@
 
 mod any_packets;
 mod connecting;
+mod disputes;
 mod ensemble_id;
 mod joining;
 mod leading;

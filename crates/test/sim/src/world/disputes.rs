@@ -18,7 +18,9 @@ impl World {
         }
         // A write that only wrong servers have would be lost with them.
         self.clients_are_idle = true;
-        if !self.run_until(self.now_ms + timeout_ms, is_settled) {
+        if !self.run_until(self.now_ms + timeout_ms, is_settled)
+            && !self.is_right_tree_only_in_files()
+        {
             if let Err(what) = self.check_dispute() {
                 let what = format!("{what}; {:?} are wrong: {}", self.diverged, self.roles());
                 return self.violated("T3 the right tree stays", what);
@@ -30,6 +32,12 @@ impl World {
         }
         self.clients_are_idle = false;
         self.run_until(self.now_ms + timeout_ms, is_settled);
+    }
+
+    /// Whether every server has had to take a wrong snapshot, because further faults have left it behind
+    /// the leader's log. An operator would recover the files that were set aside, so the run ends.
+    pub(super) fn is_right_tree_only_in_files(&self) -> bool {
+        self.is_right_tree_set_aside && self.diverged.len() == self.machines.len()
     }
 
     fn check_dispute(&self) -> Result<(), &'static str> {

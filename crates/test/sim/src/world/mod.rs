@@ -91,6 +91,8 @@ pub(crate) struct World {
     grant: Option<Grant>,
     /// Servers whose tree is not what the transactions give.
     diverged: BTreeSet<ServerId>,
+    /// Whether a server with the right tree has set its files aside for a snapshot.
+    is_right_tree_set_aside: bool,
     /// Whether one ever was.
     has_wrong_digests: bool,
 }
@@ -213,6 +215,7 @@ impl World {
             holds: Holds::default(),
             grant: None,
             diverged: BTreeSet::new(),
+            is_right_tree_set_aside: false,
             has_wrong_digests: false,
             knobs,
         };

@@ -30,7 +30,7 @@ impl World {
         if self.invariants.violation.is_none() {
             self.liveness("L1 progress after faults");
         }
-        if self.invariants.violation.is_none() {
+        if self.invariants.violation.is_none() && !self.is_right_tree_only_in_files() {
             self.nothing_forgotten();
         }
         self.report()
@@ -75,6 +75,9 @@ impl World {
             self.run_until(self.now_ms + RETRY_MS, |_| false);
         }
         self.settle_disputes();
+        if self.is_right_tree_only_in_files() {
+            return;
+        }
         self.must_progress(rule);
         if self.invariants.violation.is_none() {
             self.must_be_stable();
