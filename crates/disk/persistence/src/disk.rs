@@ -12,7 +12,8 @@ use zab::integrity::{Cause, Integrity, RepairReason};
 use crate::state::StateStore;
 use crate::{Files, Loaded, Scope};
 
-const OUTSIDE_DATA: &str = "The leader's history replaced data that may be from outside this \
+const OUTSIDE_DATA: &str = "The leader's history replaced data that differed from it. That data may \
+                            be the right side of a digest mismatch, or from outside this \
                             ensemble: of a standalone server, a backup or another program";
 
 /// The log of a running server and, in an ensemble, the other durable state of the protocol.

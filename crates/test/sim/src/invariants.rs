@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use membership::quorum::Quorums;
-use proto::{ServerId, Zxid, xid};
+use proto::{ServerId, Txn, Zxid, xid};
 use zab::Epoch;
 
 use crate::Violation;
@@ -59,7 +59,9 @@ impl Invariants {
     /// reconnects. Those change no data, and a sync does not wait for them.
     pub(crate) fn has_change_between(&self, seen: Zxid, wanted: Zxid) -> bool {
         let is_reconnect = |entry: &Entry| {
-            entry.decode().is_ok_and(|record| record.header.cxid == xid::SESSION_MOVE)
+            entry.decode().is_ok_and(|record| {
+                record.header.cxid == xid::SESSION_MOVE && matches!(record.txn, Txn::Error { .. })
+            })
         };
         let known = upto(&self.committed, wanted);
         let mut missed = known.iter().skip(count_upto(known, seen));

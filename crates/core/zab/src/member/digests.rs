@@ -37,6 +37,8 @@ pub(super) struct Verification {
     /// See [`super::Input::FailedCheck`].
     pub(super) has_failed_check: bool,
     dispute: Option<Dispute>,
+    /// The zxid of a dispute that no quorum has decided. It outlasts the reports of the other side.
+    contradicted_at: Option<Zxid>,
 }
 
 /// A mismatch with a transaction or with another voter. Agreement before `zxid` proves nothing.
@@ -91,6 +93,11 @@ impl Member {
         self.verification.digests.differs
     }
 
+    /// Whether this tree has differed from another, and no quorum has confirmed either since.
+    pub(super) fn has_unsettled_difference(&self) -> bool {
+        self.knows_of_mismatch() || self.verification.contradicted_at.is_some()
+    }
+
     /// See [`super::Recovered::copy_of`].
     pub fn copy_of(&self) -> Option<ServerId> {
         self.recovered.copy_of
@@ -111,6 +118,10 @@ impl Member {
         self.confirm_new_tree(comparison);
         self.advance_dispute(now_ms, comparison);
         let is_disputed = self.is_disputed();
+        if let Some(Dispute::Open { zxid, .. }) = self.verification.dispute {
+            self.verification.contradicted_at = Some(zxid);
+        }
+        self.verification.contradicted_at.take_if(|zxid| agreed >= Some(*zxid));
         if let Role::Leading(leader) = &mut self.role {
             leader.set_disputed(is_disputed);
         }

@@ -140,6 +140,7 @@ impl Member {
             has_given_way: self.has_given_way(),
             has_pauses: self.health.pauses.are_noticeable(),
             serves: self.serves(),
+            is_refused: self.backoff.is_active() && !self.ended_role().has_timed_out,
         })
     }
 
@@ -252,8 +253,9 @@ impl Member {
         let given_way = self.given_way(now_ms);
         let is_held_down = self.has_given_way() || !given_way.is_empty();
         if let Some((learner, leader)) = self.learner() {
-            // Followers that fail to join in turns would never complain at the same time otherwise.
+            // Followers whose synchronizations time out in turns would never complain at the same time otherwise.
             let cannot_join = self.backoff.is_active()
+                && self.ended_role().has_timed_out
                 && self.settings.limits.detects_stalls()
                 && self.reports.last(leader).is_some_and(|report| report.health().serves);
             let is_stalled = learner.has_waited_in_vain() || cannot_join;
@@ -308,9 +310,13 @@ impl Member {
     /// The other voters keep the last notification, and a new connection repeats it. In a search the
     /// votes bring it up to date.
     fn announce_change(&mut self, history: &dyn History) {
-        // The other two fields count only when they are new, and are asked for then.
-        let current =
-            Health { has_pauses: false, serves: false, ..self.own_health().unwrap_or_default() };
+        // The other fields count only when they are new, and are asked for then.
+        let current = Health {
+            has_pauses: false,
+            serves: false,
+            is_refused: false,
+            ..self.own_health().unwrap_or_default()
+        };
         let has_changed = std::mem::replace(&mut self.health.announced, current) != current;
         if has_changed && self.state() != ServerState::Looking {
             self.send_status_to_voters(false, history);

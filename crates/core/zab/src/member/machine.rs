@@ -514,8 +514,8 @@ impl Member {
                     observers.propose(txn.clone());
                 }
                 if let DiskCommand::InstallSnapshot { origin, .. } = &mut command {
-                    // After a digest mismatch, these files may hold the last right tree.
-                    origin.is_other_history |= self.knows_of_mismatch();
+                    // These files may hold the last right tree.
+                    origin.is_other_history |= self.has_unsettled_difference();
                     self.recovered.copy_of = origin.leader;
                     self.verification = Verification::default();
                 }
@@ -572,6 +572,10 @@ impl Member {
             }
             Output::Learner(learner::Output::Ended(learner::Ended::LeaderLacks(zxid))) => {
                 self.begin_repair(now_ms, Cause::LeaderLacks(zxid), history);
+            }
+            Output::Learner(learner::Output::Ended(why @ learner::Ended::Timeout)) => {
+                self.stop_following(now_ms, why);
+                self.ended_role.has_timed_out = true;
             }
             Output::Leader(leader::Output::Ended(_))
             | Output::Learner(learner::Output::Ended(_)) => {
@@ -636,6 +640,7 @@ impl Member {
                 disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
                 has_led_in_vain: false,
+                has_timed_out: false,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
@@ -644,6 +649,7 @@ impl Member {
                 disk_lag_ms: leader_lag_ms,
                 logs_session_moves: self.settings.limits.keeps_clients,
                 has_led_in_vain: matches!(&role, Role::Leading(leader) if !leader.was_established()),
+                has_timed_out: false,
             },
         };
         if self.ended_role.disk_lag_ms > self.settings.limits.patience_ms() {

@@ -146,13 +146,15 @@ pub struct Health {
     pub has_pauses: bool,
     /// Whether the sender has an established leader, or is one.
     pub serves: bool,
+    /// Whether the sender's attempts to join a leader keep failing at once, as with a wrong password.
+    pub is_refused: bool,
 }
 
 impl Health {
     fn encode(&self, out: &mut Vec<u8>) {
         out.put_i64(self.waits_for.map_or(-1, |server| server.0));
         out.put_i64(-1); // no second complaint
-        for flag in [self.has_given_way, self.has_pauses, self.serves] {
+        for flag in [self.has_given_way, self.has_pauses, self.serves, self.is_refused] {
             out.put_bool(flag);
         }
     }
@@ -165,6 +167,8 @@ impl Health {
             has_given_way: r.bool().ok()?,
             has_pauses: r.bool().ok()?,
             serves: r.bool().ok()?,
+            // The preceding release ends before it.
+            is_refused: r.bool().unwrap_or(false),
         })
     }
 }
@@ -309,6 +313,7 @@ mod tests {
                 has_given_way: at == 1,
                 has_pauses: at == 2,
                 serves: at == 3,
+                is_refused: at == 4,
             };
             let with_health = Status { health: Some(health), ..status.clone() };
             let mut bytes = Vec::new();

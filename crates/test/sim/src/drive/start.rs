@@ -61,6 +61,10 @@ impl Drive {
         if rng.chance(500) { self.kill(rng) } else { self.lose_power(rng) }
     }
 
+    pub(crate) fn has_set_aside(&self) -> bool {
+        storage::Keep::SetAside.has_history(&self.vfs, &self.files.dirs)
+    }
+
     fn open(&self) -> Result<Opened, OpenError> {
         self.files.open_member(self.options)
     }

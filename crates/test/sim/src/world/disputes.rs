@@ -35,9 +35,10 @@ impl World {
     }
 
     /// Whether every server has had to take a wrong snapshot, because further faults have left it behind
-    /// the leader's log. An operator would recover the files that were set aside, so the run ends.
+    /// the leader's log. The right tree must then be in files that were set aside.
     pub(super) fn is_right_tree_only_in_files(&self) -> bool {
-        self.is_right_tree_set_aside && self.diverged.len() == self.machines.len()
+        self.diverged.len() == self.machines.len()
+            && self.right_set_aside.iter().any(|id| self.machines[id].disk.has_set_aside())
     }
 
     fn check_dispute(&self) -> Result<(), &'static str> {

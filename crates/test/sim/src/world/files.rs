@@ -27,8 +27,11 @@ impl World {
 
     pub(super) fn storage_command(&mut self, id: ServerId, command: StorageCommand) {
         self.note(format_args!("{id} is to do {command:?}"));
-        if let StorageCommand::Install { origin, .. } = command {
-            self.is_right_tree_set_aside |= origin.is_other_history && !self.diverged.contains(&id);
+        if let StorageCommand::Install { origin, .. } = command
+            && origin.is_other_history
+            && !self.diverged.contains(&id)
+        {
+            self.right_set_aside.insert(id);
         }
         if let StorageCommand::CurrentEpoch(epoch) = command
             && self.machines[&id].leader().is_some()

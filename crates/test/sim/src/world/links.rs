@@ -64,7 +64,7 @@ impl World {
         }
         match Notification::decode(&bytes) {
             Ok(mut notification) => {
-                // Java neither sends a status nor reads one. But after a wipe its stand-in waits for the
+                // Java neither sends a status nor reads one. But after a loss of data its stand-in waits for the
                 // best history, as our servers do, and must not take a voter without a vote for empty.
                 let is_needed = notification.zxid < Zxid::ZERO && self.not_intact().contains(&to);
                 if self.is_like_java(from) || (self.is_like_java(to) && !is_needed) {

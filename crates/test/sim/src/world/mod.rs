@@ -91,8 +91,8 @@ pub(crate) struct World {
     grant: Option<Grant>,
     /// Servers whose tree is not what the transactions give.
     diverged: BTreeSet<ServerId>,
-    /// Whether a server with the right tree has set its files aside for a snapshot.
-    is_right_tree_set_aside: bool,
+    /// The servers that were to set the right tree aside for a snapshot, in the present dispute.
+    right_set_aside: BTreeSet<ServerId>,
     /// Whether one ever was.
     has_wrong_digests: bool,
 }
@@ -215,7 +215,7 @@ impl World {
             holds: Holds::default(),
             grant: None,
             diverged: BTreeSet::new(),
-            is_right_tree_set_aside: false,
+            right_set_aside: BTreeSet::new(),
             has_wrong_digests: false,
             knobs,
         };

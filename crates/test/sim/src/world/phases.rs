@@ -30,7 +30,7 @@ impl World {
         if self.invariants.violation.is_none() {
             self.liveness("L1 progress after faults");
         }
-        if self.invariants.violation.is_none() && !self.is_right_tree_only_in_files() {
+        if self.invariants.violation.is_none() {
             self.nothing_forgotten();
         }
         self.report()
@@ -75,9 +75,6 @@ impl World {
             self.run_until(self.now_ms + RETRY_MS, |_| false);
         }
         self.settle_disputes();
-        if self.is_right_tree_only_in_files() {
-            return;
-        }
         self.must_progress(rule);
         if self.invariants.violation.is_none() {
             self.must_be_stable();
@@ -278,7 +275,7 @@ impl World {
         let Some(server) = &self.machines[&id].server else { return Ok(()) };
         let have = (server.tree.last_processed(), server.tree.digest());
         let wanted = (tree.last_processed(), tree.digest());
-        if have != wanted {
+        if have.0 != wanted.0 || (have.1 != wanted.1 && !self.is_right_tree_only_in_files()) {
             let what = format!("server {id} ends with {have:?} instead of {wanted:?}");
             return Err(("T1 determinism", what));
         }

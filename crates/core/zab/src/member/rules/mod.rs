@@ -168,9 +168,11 @@ pub(super) fn is_deserted(
             && report.vote.is_some_and(|(candidate, _)| candidate == leader);
         report.health().waits_for == Some(leader) && !votes_for_it
     };
-    // Such a voter may also be about to join, so it counts only for a server that waits itself.
+    // Such a voter may also be about to join, so it counts only for a server that waits itself. One that
+    // is refused looks between its attempts, and would join no successor either.
     let is_elsewhere = |report: &Report| {
         report.integrity().may_vote()
+            && !report.health().is_refused
             && (report.state == ServerState::Looking
                 || report.vote.is_some_and(|(followed, _)| followed != leader))
     };
