@@ -26,7 +26,6 @@
 #   windows  what builds programs for Windows, and Wine, which runs them
 #   cross  windows, rpm, and what packs and runs programs for aarch64
 #   delay  wirefilter, which delays the packets between servers in benchmarks
-#   etcd   etcd 3.7, built with Go, which benchmarks compare with
 #
 # Everything goes to OXKEEPER_INTEROP_DIR (default: target/interop of this checkout).
 # Exit code: 0 when every requested peer is there, else 1 with one sentence per missing peer.
@@ -408,27 +407,13 @@ setup_delay() {
   echo "delay  $(command -v wirefilter)"
 }
 
-# `go install` refuses the module for its replace directives, so it is built as a dependency.
-setup_etcd() {
-  local module=go.etcd.io/etcd/server/v3 version=v3.7.4
-  if ! is_done etcd "$version"; then
-    have go || { miss etcd "no go command; install Go 1.26 or later"; return; }
-    rm -rf "$dir/etcd"
-    mkdir -p "$dir/etcd"
-    (cd "$dir/etcd" && go mod init peer && go get "$module@$version" && go build -o etcd "$module") >>"$log" 2>&1 ||
-      { miss etcd "Go could not build etcd $version"; return; }
-    echo "$version" >"$dir/etcd/stamp"
-  fi
-  echo "etcd   $version: $dir/etcd/etcd"
-}
-
 : >"$log"
 [ $# -gt 0 ] || set -- java kazoo ccli apache failover kerberos migration hosts s3 go prometheus chromium deploy rpm systemd
 for peer in "$@"; do
   case $peer in
-    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | go | prometheus | chromium | deploy | rpm | systemd | kubernetes | windows | cross | delay | etcd) "setup_$peer" ;;
+    java | kazoo | ccli | apache | curator | failover | kerberos | migration | hosts | s3 | go | prometheus | chromium | deploy | rpm | systemd | kubernetes | windows | cross | delay) "setup_$peer" ;;
     *)
-      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, go, prometheus, chromium, deploy, rpm, systemd, kubernetes, windows, cross, delay and etcd" >&2
+      echo "setup: unknown peer '$peer'; known are java, kazoo, ccli, apache, curator, failover, kerberos, migration, hosts, s3, go, prometheus, chromium, deploy, rpm, systemd, kubernetes, windows, cross and delay" >&2
       exit 2
       ;;
   esac

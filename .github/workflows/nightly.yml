@@ -65,12 +65,6 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - name: Install Go, which builds etcd
-        if: matrix.prefix == 'bench-'
-        uses: actions/setup-go@v6
-        with:
-          go-version: "1.26"
-          cache: false
       - run: interop/setup.sh
       - uses: actions/download-artifact@v7
         with:

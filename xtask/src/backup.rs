@@ -16,6 +16,7 @@ use testkit::client::{Client, Hello};
 use testkit::java::{ServerKind, ServerOptions, ox_binary};
 use testkit::process::{ServerProcess, free_port, loopback};
 
+use crate::bench::median;
 use crate::process::{Running, stdout_of};
 
 const CONSUMERS: usize = 10;
@@ -112,11 +113,6 @@ pub fn bench(args: &BenchArgs) -> Result<ExitCode> {
     }
     restore_and_undelete(args.nodes)?;
     Ok(ExitCode::SUCCESS)
-}
-
-pub(crate) fn median(mut values: Vec<f64>) -> f64 {
-    values.sort_by(f64::total_cmp);
-    values[values.len() / 2]
 }
 
 pub(crate) struct Server {

@@ -8,7 +8,6 @@ mod commands;
 mod differential;
 mod dist;
 mod docs;
-mod etcd;
 mod failover;
 mod faults;
 mod install;

@@ -39,7 +39,7 @@ pub struct Args {
     #[arg(long, requires = "benchmark", conflicts_with_all = ["rounds", "sessions"])]
     gray: bool,
     /// Whose servers --gray measures.
-    #[arg(long, value_delimiter = ',', default_value = "ox,java,etcd", requires = "gray")]
+    #[arg(long, value_delimiter = ',', default_value = "ox,java", requires = "gray")]
     sides: Vec<gray::Side>,
     /// Replace these columns in docs/development/benchmarks/failover.md.
     #[arg(long, requires = "gray")]

@@ -238,7 +238,7 @@ fn fuzz(root: &Path) -> Result<Vec<Job>> {
 
 fn benchmarks() -> Vec<Job> {
     let bench = |name: &str, options: &str| {
-        xtask(name, &format!("bench {options}"), "xtask/src/bench xtask/src/etcd interop/bench")
+        xtask(name, &format!("bench {options}"), "xtask/src/bench interop/bench")
     };
     let failover = |name, words| {
         xtask(name, words, "xtask/src/failover xtask/src/bench/ensemble.rs interop/failover")
@@ -277,7 +277,7 @@ fn benchmarks() -> Vec<Job> {
             .figure("Failover pause of Java, ms", r"\| Java \| (\d+)"),
         failover("bench-sessions", "failover --benchmark --sessions 20000")
             .shown(FAILOVER, "The leader is killed, with 20,000 sessions"),
-        failover("bench-gray", "failover --benchmark --gray --record").reads("xtask/src/etcd"),
+        failover("bench-gray", "failover --benchmark --gray --record"),
         xtask("bench-backup", "bench-backup", "xtask/src/backup.rs")
             .shown(FEATURES, "Backups and feeds"),
     ];

@@ -1,7 +1,6 @@
 //! The rows of the page.
 
 use super::setup::Setup::{self, Delay1, Delay10, One, Three, Tls};
-use crate::etcd::Call;
 
 pub struct Case {
     pub name: &'static str,
@@ -11,7 +10,6 @@ pub struct Case {
     pub targets: &'static [(Setup, Option<f64>)],
     /// Whether its latency is measured against the offered load.
     pub has_curve: bool,
-    pub etcd: Option<Call>,
     /// About the mean bytes of a request and of a reply, and the replies in one operation.
     pub exchange: (usize, usize, u32),
     /// The share of the operations that write, and about the bytes that one logs.
@@ -25,7 +23,6 @@ const REGISTRY: Case = Case {
     options: "--workload registry",
     targets: EVERYWHERE,
     has_curve: true,
-    etcd: None,
     exchange: (90, 1200, 1),
     writes: Some((0.05, 220)),
 };
@@ -34,7 +31,6 @@ const SET: Case = Case {
     options: "--workload set",
     targets: &[(One, Some(7.0)), (Three, Some(7.0))],
     has_curve: false,
-    etcd: Some(Call::Set),
     exchange: (1080, 88, 1),
     writes: Some((1.0, 1130)),
 };
@@ -43,7 +39,6 @@ const GET: Case = Case {
     options: "--workload get",
     targets: &[(One, Some(15.0))],
     has_curve: false,
-    etcd: Some(Call::Get { is_linearizable: false }),
     exchange: (55, 1116, 1),
     writes: None,
 };
@@ -53,7 +48,6 @@ pub const CASES: &[Case] = &[
     Case {
         name: "list of 10",
         options: "--workload list --children 10",
-        etcd: Some(Call::List),
         exchange: (55, 142, 1),
         ..GET
     },
@@ -62,7 +56,6 @@ pub const CASES: &[Case] = &[
         name: "create",
         options: "--workload create",
         targets: &[(One, Some(8.0)), (Three, Some(8.0))],
-        etcd: Some(Call::Create),
         ..SET
     },
     Case {
@@ -70,7 +63,6 @@ pub const CASES: &[Case] = &[
         options: "--workload multi",
         targets: &[(One, Some(8.0)), (Three, Some(8.0))],
         has_curve: false,
-        etcd: Some(Call::Multi),
         exchange: (1600, 800, 1),
         writes: Some((1.0, 1630)),
     },

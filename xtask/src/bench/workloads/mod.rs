@@ -1,5 +1,5 @@
-//! `cargo xtask bench --workloads`: the work of real sites, beside Java, etcd and the machine's
-//! limits. `docs/development/benchmarks/README.md` has the method.
+//! `cargo xtask bench --workloads`: the work of real sites, beside Java and the machine's limits.
+//! `docs/development/benchmarks/README.md` has the method.
 
 mod cases;
 mod chart;
@@ -13,7 +13,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use bench::Report;
 use clap::ValueEnum;
-use testkit::java::{ServerKind, interop_dir, workspace_root};
+use testkit::java::{ServerKind, workspace_root};
 
 use self::cases::{CASES, Case};
 use self::page::{Measured, Page, Point, Row};
@@ -21,7 +21,6 @@ use self::setup::{Servers, Setup};
 use super::load::{generator_at_rates, numbers};
 use super::machine::Machine;
 use super::{Side, command_line, results_file};
-use crate::etcd::{self, Etcd};
 
 /// Names the setup for which this process runs in a namespace with a delay.
 const DELAYED_SETUP: &str = "OXKEEPER_BENCH_DELAYED";
@@ -159,7 +158,6 @@ impl Run<'_> {
             load: format!("{}x{}", like.connections, like.depth),
             servers,
             common_rate,
-            etcd: self.etcd(case, like)?,
             echo: limits::echo(case, like, self.duration)?,
             synced_writes: limits::synced_writes(case, like, self.setup.members(), self.duration)?,
             run,
@@ -179,22 +177,6 @@ impl Run<'_> {
             eprintln!("{}: {report}", self.sides[side].name);
         }
         target.purge().map(|()| reports)
-    }
-
-    fn etcd(&self, case: &Case, like: &Report) -> Result<Option<f64>> {
-        let is_wanted = self.setup <= Setup::Three && self.sides[0].kind == ServerKind::Java;
-        let Some(call) = case.etcd.filter(|_| is_wanted) else { return Ok(None) };
-        install("etcd")?;
-        let &Report { connections, depth, size, .. } = like;
-        let load = etcd::Load {
-            connections,
-            depth,
-            size,
-            warmup: self.duration,
-            duration: 2 * self.duration,
-        };
-        let etcd = Etcd::start(&interop_dir().join("etcd/etcd"), self.setup.members(), size)?;
-        Ok(Some(etcd.measure(&etcd.addresses(), load, call)?.per_second))
     }
 }
 

@@ -29,7 +29,6 @@ pub struct Row {
     pub servers: [Measured; 2],
     /// Half of the baseline's highest rate.
     pub common_rate: u64,
-    pub etcd: Option<f64>,
     pub echo: f64,
     pub synced_writes: Option<f64>,
     /// Command, date, commit and hardware.
@@ -83,7 +82,7 @@ impl Page {
     }
 
     pub fn markdown(&self, name: &str) -> String {
-        let mut out = "# Workloads\n\nRates are operations a second. Those of etcd, the echo \
+        let mut out = "# Workloads\n\nRates are operations a second. Those of the echo \
              server and the synced writes are multiples of Oxkeeper's in the same run. \
              [The method](README.md#workloads) explains the columns.\n"
             .to_owned();
@@ -94,9 +93,9 @@ impl Page {
             let _ = write!(
                 out,
                 "\n## {}\n\n| case | {other} | ox | ratio | target | p99 of {other}; of ox, ms | \
-                 etcd | echo server | synced writes | errors | run |\n| --- |{}\n",
+                 echo server | synced writes | errors | run |\n| --- |{}\n",
                 setup.title(),
-                " --: |".repeat(10)
+                " --: |".repeat(9)
             );
             for (case, row) in in_order(rows) {
                 let number = runs.iter().position(|it| *it == row.run).unwrap_or(runs.len());
@@ -119,7 +118,7 @@ fn in_order(rows: &Rows) -> impl Iterator<Item = (&'static Case, &Row)> {
     CASES.iter().filter_map(|case| Some((case, rows.get(case.name)?)))
 }
 
-fn cells(setup: Setup, case: &Case, row: &Row) -> [String; 10] {
+fn cells(setup: Setup, case: &Case, row: &Row) -> [String; 9] {
     let [other, ours] = row.servers.each_ref().map(|server| &server.highest);
     let rate = |rate: f64| format!("{rate:.*}", usize::from(rate < 100.0));
     let target = case.targets.iter().find(|(it, _)| *it == setup).and_then(|(_, target)| *target);
@@ -155,7 +154,6 @@ fn cells(setup: Setup, case: &Case, row: &Row) -> [String; 10] {
         ratio,
         target.map(|it| it.to_string()).unwrap_or_default(),
         p99s,
-        row.etcd.map(relative).unwrap_or_default(),
         relative(row.echo),
         row.synced_writes.filter(|_| writes_much).map(relative).unwrap_or_default(),
         format!("{}; {}", other.errors, ours.errors),

@@ -3,33 +3,31 @@
 use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use testkit::ensemble::{Mode, TIMEOUT, status};
-use testkit::java::{ServerKind, ServerOptions, interop_dir};
+use testkit::java::{ServerKind, ServerOptions};
 use testkit::poll;
-use testkit::process::{Launch, Readiness, ServerProcess};
+use testkit::process::{Readiness, ServerProcess};
 
 use super::Side;
 use super::network::{Network, address};
-use crate::etcd;
 
 pub const QUORUM_PORT: u16 = 2888;
 const ELECTION_PORT: u16 = 3888;
 const CLIENT_PORT: u16 = 2181;
 
 pub struct Cluster<'a> {
-    pub side: Side,
+    side: Side,
     pub network: &'a Network,
     pub servers: Vec<ServerProcess>,
     folder: TempDir,
 }
 
 impl<'a> Cluster<'a> {
-    /// Returns when all serve. A ZooKeeper ensemble is led by its last server, which therefore is
-    /// also the first choice of the next election.
+    /// Returns when all serve. The ensemble is led by its last server, which therefore is also
+    /// the first choice of the next election.
     pub fn start(side: Side, network: &'a Network) -> Result<Self> {
         let mut cluster =
             Cluster { side, network, servers: Vec::new(), folder: tempfile::tempdir()? };
@@ -74,23 +72,14 @@ impl<'a> Cluster<'a> {
 
     /// `None` unless it serves.
     fn is_leader(&self, host: usize) -> Option<bool> {
-        let server = client_addr(host);
-        if self.side == Side::Etcd {
-            [true, false].into_iter().find(|it| etcd::has_role(server, *it).unwrap_or(false))
-        } else {
-            status(server).map(|mode| mode == Mode::Leader)
-        }
+        status(client_addr(host)).map(|mode| mode == Mode::Leader)
     }
 
     fn launch(&self, host: usize) -> Result<ServerProcess> {
-        match self.side {
-            Side::Ox => self.launch_zookeeper(host, ServerKind::Ox),
-            Side::Java => self.launch_zookeeper(host, ServerKind::Java),
-            Side::Etcd => self.launch_etcd(host),
-        }
-    }
-
-    fn launch_zookeeper(&self, host: usize, kind: ServerKind) -> Result<ServerProcess> {
+        let kind = match self.side {
+            Side::Ox => ServerKind::Ox,
+            Side::Java => ServerKind::Java,
+        };
         fs::create_dir(self.data_dir(host))?;
         fs::write(self.data_dir(host).join("myid"), (host + 1).to_string())?;
         let mut options = ServerOptions::new()
@@ -107,24 +96,6 @@ impl<'a> Cluster<'a> {
             options = options.config(&format!("server.{}", other + 1), line);
         }
         Ok(options.start(kind)?)
-    }
-
-    fn launch_etcd(&self, host: usize) -> Result<ServerProcess> {
-        let peer = |host| SocketAddr::from((address(host), QUORUM_PORT));
-        let peers = Vec::from_iter((0..self.network.hosts.len()).map(peer));
-        let mut args = etcd::arguments(host, &peers, client_addr(host));
-        args.push(format!("--data-dir={}", self.data_dir(host).display()));
-        let launch = Launch {
-            program: interop_dir().join("etcd/etcd").into(),
-            args: args.into_iter().map(Into::into).collect(),
-            env: Vec::new(),
-            env_removed: Vec::new(),
-            is_output_unread: false,
-            client_addr: client_addr(host),
-            readiness: Readiness::Running,
-            start_timeout: Duration::ZERO,
-        };
-        Ok(ServerProcess::start(launch, tempfile::tempdir()?)?)
     }
 }
 

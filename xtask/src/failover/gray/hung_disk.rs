@@ -1,4 +1,4 @@
-//! A disk that hangs. strace holds the system calls, because no preloaded library reaches etcd's.
+//! A disk that hangs. strace holds the system calls of a running server.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

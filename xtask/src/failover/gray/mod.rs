@@ -24,7 +24,6 @@ use table::{Column, Table};
 pub enum Side {
     Ox,
     Java,
-    Etcd,
 }
 
 impl Side {
@@ -32,19 +31,13 @@ impl Side {
         match self {
             Side::Ox => "Oxkeeper",
             Side::Java => "Java",
-            Side::Etcd => "etcd",
         }
     }
 }
 
 /// What `interop/setup.sh` has to provide.
 pub fn peers(sides: &[Side]) -> Vec<&'static str> {
-    let peer = |side: &Side| match side {
-        Side::Ox => None,
-        Side::Java => Some("java"),
-        Side::Etcd => Some("etcd"),
-    };
-    sides.iter().filter_map(peer).chain(["hosts"]).collect()
+    if sides.contains(&Side::Java) { vec!["java", "hosts"] } else { vec!["hosts"] }
 }
 
 pub fn run(sides: &[Side], is_recorded: bool) -> Result<()> {

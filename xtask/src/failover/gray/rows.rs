@@ -71,7 +71,7 @@ impl Row {
 /// One link after the other, so that the leader never loses both followers at once.
 fn small_mtu(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
     let followers = cluster.others(leader);
-    let writers = start_writers(cluster, &followers, WRITE_TIMEOUT)?;
+    let writers = start_writers(&followers, WRITE_TIMEOUT)?;
     let shrink = |follower| {
         let ends = format!("{{ {}, {} }}", address(leader), address(follower));
         cluster.network.drop_packets(&format!("ip saddr {ends} ip daddr {ends} meta length > 1200"))
@@ -87,20 +87,17 @@ fn hung_disk(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
     let returning = followers[0];
     cluster.servers[returning].terminate(STALL_MAX)?;
     // The follower misses these writes, so it needs the leader's log when it returns.
-    drop(start_writers(cluster, &followers[1..], WRITE_TIMEOUT)?);
+    drop(start_writers(&followers[1..], WRITE_TIMEOUT)?);
     thread::sleep(SETTLE_TIME);
     let _hung = hung_disk::hang_files(cluster.pid(leader)?, &cluster.data_dir(leader))?;
-    let writers = Writers::start(cluster.side, &followers, WRITE_TIMEOUT);
+    let writers = Writers::start(&followers, WRITE_TIMEOUT);
     ensure!(writers.count_for(Duration::from_secs(2)) == 0, "the disk does not hang");
     cluster.start_again(returning)?;
     Ok(stall(&writers))
 }
 
 fn blocked_port(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
-    if cluster.side == Side::Etcd {
-        return Ok("not applicable".to_owned());
-    }
-    let writers = start_writers(cluster, &cluster.others(leader), WRITE_TIMEOUT)?;
+    let writers = start_writers(&cluster.others(leader), WRITE_TIMEOUT)?;
     let host = address(leader);
     cluster.network.drop_packets(&format!("ip daddr {host} tcp dport {QUORUM_PORT}"))?;
     cluster.network.drop_packets(&format!("ip saddr {host} tcp sport {QUORUM_PORT}"))?;
@@ -108,25 +105,22 @@ fn blocked_port(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
 }
 
 /// Nothing is written between the fault and the election, so that all histories are equal and the
-/// highest id wins. etcd's next leader is left to chance.
+/// highest id wins.
 fn hung_successor(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
-    if cluster.side == Side::Etcd {
-        return Ok("not measured".to_owned());
-    }
     let mut healthy = cluster.others(leader);
     let successor = healthy.pop().context("the leader has no follower")?;
-    drop(start_writers(cluster, &healthy, WRITE_TIMEOUT)?);
+    drop(start_writers(&healthy, WRITE_TIMEOUT)?);
     thread::sleep(SETTLE_TIME);
     let _hung = hung_disk::hang_syncs(cluster.pid(successor)?)?;
     cluster.servers[leader].kill();
-    Ok(stall(&Writers::start(cluster.side, &healthy, WRITE_TIMEOUT)))
+    Ok(stall(&Writers::start(&healthy, WRITE_TIMEOUT)))
 }
 
 fn starved(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
     const PHASE: Duration = Duration::from_secs(10);
     let all = Vec::from_iter(0..cluster.servers.len());
     // These clients outwait the leader's pauses.
-    let writers = start_writers(cluster, &all, 5 * WRITE_TIMEOUT)?;
+    let writers = start_writers(&all, 5 * WRITE_TIMEOUT)?;
     // Java has to compile its code first.
     thread::sleep(PHASE);
     let before = writers.count_for(PHASE);
@@ -138,9 +132,9 @@ fn starved(cluster: &mut Cluster<'_>, leader: usize) -> Result<String> {
 }
 
 /// Returns when each of them has written.
-fn start_writers(cluster: &Cluster<'_>, hosts: &[usize], timeout: Duration) -> Result<Writers> {
+fn start_writers(hosts: &[usize], timeout: Duration) -> Result<Writers> {
     let start = Instant::now();
-    let writers = Writers::start(cluster.side, hosts, timeout);
+    let writers = Writers::start(hosts, timeout);
     ensure!(wait_for_writes(&writers, start).is_some(), "the healthy servers take no writes");
     Ok(writers)
 }

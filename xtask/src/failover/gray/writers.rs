@@ -10,9 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use testkit::client::{Client, Hello};
 
-use super::Side;
 use super::cluster::client_addr;
-use crate::etcd;
 
 /// More than a packet.
 const VALUE_BYTES: usize = 4000;
@@ -26,7 +24,6 @@ pub struct Writers {
 }
 
 struct Writer {
-    side: Side,
     server: SocketAddr,
     timeout: Duration,
     is_over: AtomicBool,
@@ -36,12 +33,12 @@ struct Writer {
 
 impl Writers {
     /// A client connects anew when it has no answer after `timeout`.
-    pub fn start(side: Side, hosts: &[usize], timeout: Duration) -> Self {
+    pub fn start(hosts: &[usize], timeout: Duration) -> Self {
         let (mut writers, mut threads) = (Vec::new(), Vec::new());
         for host in hosts {
             let (server, is_over, writes) =
                 (client_addr(*host), AtomicBool::new(false), Mutex::default());
-            let writer = Arc::new(Writer { side, server, timeout, is_over, writes });
+            let writer = Arc::new(Writer { server, timeout, is_over, writes });
             writers.push(writer.clone());
             threads.push(thread::spawn(move || writer.run()));
         }
@@ -88,20 +85,11 @@ impl Writer {
     }
 
     fn connect_and_write(&self) -> Result<()> {
-        if self.side == Side::Etcd {
-            let mut client = etcd::Writer::connect(self.server, self.timeout)?;
-            self.repeat(|| client.put(0, VALUE_BYTES))
-        } else {
-            let hello = Hello::with_timeout_ms(SESSION_TIMEOUT_MS);
-            let mut client = Client::connect_within(self.server, &hello, self.timeout)?;
-            self.repeat(|| Ok(client.set_data("/", &[b'x'; VALUE_BYTES], -1).map(drop)?))
-        }
-    }
-
-    fn repeat(&self, mut write: impl FnMut() -> Result<()>) -> Result<()> {
+        let hello = Hello::with_timeout_ms(SESSION_TIMEOUT_MS);
+        let mut client = Client::connect_within(self.server, &hello, self.timeout)?;
         while !self.is_over.load(Ordering::Relaxed) {
             let sent = Instant::now();
-            write()?;
+            client.set_data("/", &[b'x'; VALUE_BYTES], -1)?;
             self.writes().push(sent..Instant::now());
         }
         Ok(())
