@@ -32,11 +32,11 @@ use std::time::{Duration, Instant};
 pub use args::{Args, Logins, Rate, Workload};
 pub use command::Command;
 pub use error::Error;
-pub use histogram::Histogram;
 pub use report::{Latency, Report, ServerUsage};
 
 use counts::Counts;
 use engine::{Phase, Worker};
+use histogram::Histogram;
 use nodes::Nodes;
 use usage::Usage;
 

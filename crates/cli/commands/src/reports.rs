@@ -13,7 +13,7 @@ use command_line::{
 use futures_util::future::join_all;
 use ops::admin_port::{self, AdminClient, Method, Url, server_name, through};
 use ops::reports::load::{Answer, LoadError};
-use ops::reports::source::{NO_ROUTE, Question, Source};
+use ops::reports::source::{Question, Source};
 use ops::survey::{AskError, DEADLINE, ask_each, at_once};
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
@@ -23,7 +23,6 @@ use tokio::time::timeout;
 const ADMIN_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
 const OUT_OF_SERVICE: &str = "it has no quorum, or takes no clients";
-const PORT_UNKNOWN: &str = "its client port is not in the server list; name it in --servers";
 
 /// The servers that the user has named, and the others that they know of.
 pub(crate) struct Ensemble {
@@ -46,7 +45,7 @@ struct Relay {
 }
 
 /// What the relay has got from a member. The outer error says that the member is silent.
-type Relayed = Result<Result<Report, String>, AskError>;
+type Relayed = Result<Result<Report, LoadError>, AskError>;
 
 /// A server to ask, or why it cannot be asked.
 struct Contact {
@@ -109,11 +108,11 @@ impl Ensemble {
         }
         let mut answers = self.ask_named(contacts, question).await;
         self.ask_others(&mut answers, question).await;
-        // Its load and its tree are of the past, and so are the roles by which it has admitted us.
+        // A server without a quorum may have stale data and roles, so its report is dropped.
         if question.query.topic == Topic::Load && self.admin.is_none() {
             for answer in &mut answers {
                 if answer.report.as_ref().is_ok_and(|report| report.is_out_of_service) {
-                    answer.report = Err(OUT_OF_SERVICE.to_owned());
+                    answer.report = Err(LoadError::Other(OUT_OF_SERVICE.to_owned()));
                 }
             }
         }
@@ -160,7 +159,8 @@ impl Ensemble {
                     || answer.id.is_none() && Some(&answer.address) == address.as_ref()
             };
             let named = answers.extract_if(.., is_its).last();
-            let was_late = named.as_ref().is_some_and(|named| named.report == late_report());
+            let was_late =
+                named.as_ref().is_some_and(|named| matches!(named.report, Err(LoadError::Late)));
             let known = named.as_ref().map(|named| named.address.clone()).or(address);
             let (address, report) = match (relayed.remove(&id), known, named) {
                 (Some(Ok(Ok(report))), known, _) => (known.unwrap_or(member.host), Ok(report)),
@@ -181,7 +181,7 @@ impl Ensemble {
                     continue;
                 }
                 (relayed, None, None) => {
-                    (member.host, Err(cause_of(relayed).unwrap_or(PORT_UNKNOWN.to_owned())))
+                    (member.host, Err(cause_of(relayed).unwrap_or_else(port_unknown)))
                 }
             };
             answers.push(Answer { id: Some(id), address, report });
@@ -229,7 +229,7 @@ impl Ensemble {
         let answer = answer.unwrap_or_else(|_| late(address));
         // A session tells only the low byte of the id.
         let is_other = answer.id.is_some_and(|other| other & 0xff != id & 0xff);
-        let report = if is_other { Err(PORT_UNKNOWN.to_owned()) } else { answer.report };
+        let report = if is_other { Err(port_unknown()) } else { answer.report };
         // The direct attempt may only have lacked a login.
         let report = report.map_err(|why| cause_of(relayed).unwrap_or(why));
         Answer { id: Some(id), address: answer.address, report }
@@ -290,7 +290,9 @@ impl Ensemble {
         let Contact { address, source } = contact;
         let answer = match source {
             Ok(source) => source.ask(address, question).await,
-            Err(failure) => Answer { id: None, address, report: Err(failure.message) },
+            Err(failure) => {
+                Answer { id: None, address, report: Err(LoadError::Other(failure.message)) }
+            }
         };
         match question.query.topic {
             Topic::Load => answer,
@@ -302,8 +304,7 @@ impl Ensemble {
     /// Asks a server that gives no session by its HTTP routes.
     async fn or_without_session(&self, answer: Answer, question: &Question) -> Answer {
         if let Err(why) = &answer.report
-            && (self.is_disconnected(&answer.address)
-                || *why == LoadError::LoginRequired.to_string())
+            && (self.is_disconnected(&answer.address) || matches!(why, LoadError::LoginRequired))
             && let Some((admin, url)) = self.routes_of(&answer.address).await
         {
             return Source::AdminPort(admin, url).ask(answer.address, question).await;
@@ -355,17 +356,17 @@ pub(crate) fn require_one(answers: &[Answer]) -> Result<(), Failure> {
 }
 
 fn late(address: String) -> Answer {
-    Answer { id: None, address, report: late_report() }
+    Answer { id: None, address, report: Err(LoadError::Late) }
 }
 
-fn late_report() -> Result<Report, String> {
-    Err(format!("it {}", AskError::late()))
+fn port_unknown() -> LoadError {
+    LoadError::Other("its client port is not in the server list; name it in --servers".to_owned())
 }
 
 /// Why the relay has no report, unless the member only lacks the route.
-fn cause_of(relayed: Option<Relayed>) -> Option<String> {
+fn cause_of(relayed: Option<Relayed>) -> Option<LoadError> {
     match relayed? {
-        Ok(report) => report.err().filter(|why| why != NO_ROUTE),
-        Err(silent) => Some(format!("it {silent}")),
+        Ok(report) => report.err().filter(|why| !matches!(why, LoadError::NoRoute)),
+        Err(silent) => Some(LoadError::Other(format!("it {silent}"))),
     }
 }

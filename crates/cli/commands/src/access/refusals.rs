@@ -26,7 +26,7 @@ impl Refusals {
         let relay = if answers.len() > 1 { ensemble.relay(&answers).await } else { None };
         for answer in answers {
             let status = async {
-                answer.report?;
+                answer.report.map_err(|why| why.to_string())?;
                 if let Some(status) = forwarded(relay.as_ref(), answer.id).await {
                     return Ok(status);
                 }

@@ -102,7 +102,7 @@ fn servers_json(answers: &[Answer]) -> Value {
                     json["threshold_ms"] = slow.threshold_ms.into();
                 }
             }
-            Err(why) => json["error"] = why.as_str().into(),
+            Err(why) => json["error"] = why.to_string().into(),
         }
         json
     };

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
 use super::incidents::{by_own_clock, now_ms};
+use crate::survey::AskError;
 
 /// How often a connection attempt is checked for a failure.
 const CONNECT_POLL: Duration = Duration::from_millis(100);
@@ -30,6 +31,11 @@ pub enum LoadError {
     LoginRequired,
     #[error("it has no accounting: Apache ZooKeeper")]
     Unsupported,
+    #[error("it has no route /load: Apache ZooKeeper")]
+    NoRoute,
+    /// Another server has reported, and this one was not awaited longer.
+    #[error("it {}", AskError::late())]
+    Late,
     #[error("{0}")]
     Other(String),
 }
@@ -51,13 +57,13 @@ pub struct Answer {
     /// A client port or an admin port.
     pub address: String,
     /// The server's report, or why there is none.
-    pub report: Result<Report, String>,
+    pub report: Result<Report, LoadError>,
 }
 
 impl Answer {
     /// The address, and why the server has not reported.
     pub fn problem(&self) -> Option<(String, String)> {
-        self.report.as_ref().err().map(|why| (self.address.clone(), why.clone()))
+        self.report.as_ref().err().map(|why| (self.address.clone(), why.to_string()))
     }
 
     pub fn to_json(&self) -> Value {
@@ -70,7 +76,7 @@ impl Answer {
                 "window_seconds": report.window_seconds,
                 "total": report.load.total,
             }),
-            Err(why) => json!({ "id": id, "address": address, "error": why }),
+            Err(why) => json!({ "id": id, "address": address, "error": why.to_string() }),
         }
     }
 }

@@ -16,9 +16,6 @@ use crate::survey::server_id_of;
 /// A server that takes longer is marked, and the others are shown.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The answer for a server that cannot be asked by HTTP.
-pub const NO_ROUTE: &str = "it has no route /load: Apache ZooKeeper";
-
 /// The port at which a server is asked.
 pub enum Source {
     ClientPort(Client),
@@ -38,16 +35,17 @@ impl Source {
     pub async fn ask(self, address: String, question: &Question) -> Answer {
         let asking = async {
             match &self {
-                Source::ClientPort(client) => {
-                    at_client_port(client, question).await.map_err(|error| error.to_string())
-                }
+                Source::ClientPort(client) => at_client_port(client, question).await,
                 Source::AdminPort(admin, url) => at_admin_port(admin, url, question).await,
             }
         };
-        let late = |_| Err(format!("no answer within {} s", TIMEOUT.as_secs()));
+        let late = |_| Err(LoadError::Other(format!("no answer within {} s", TIMEOUT.as_secs())));
         let report = timeout(TIMEOUT, asking).await.unwrap_or_else(late);
         // Without its address, the problem of one server equals that of the next.
-        let report = report.map_err(|why| why.replace(&format!("{address}: "), ""));
+        let report = report.map_err(|why| match why {
+            LoadError::Other(why) => LoadError::Other(why.replace(&format!("{address}: "), "")),
+            why => why,
+        });
         let id = match (&report, &self) {
             (Ok(report), _) => Some(report.server),
             (Err(_), Source::ClientPort(client)) => server_id_of(client),
@@ -68,7 +66,7 @@ async fn at_admin_port(
     admin: &AdminClient,
     url: &Url,
     question: &Question,
-) -> Result<Report, String> {
+) -> Result<Report, LoadError> {
     let report = async {
         if let Some(threshold_ms) = question.threshold_ms {
             let request =
@@ -80,7 +78,7 @@ async fn at_admin_port(
         Ok(by_own_clock(admin_port::json(AdminClient::send(url, request).await?).await?, asked_ms))
     };
     report.await.map_err(|error| match error {
-        admin_port::Error::Refused { status, .. } if status.as_u16() == 404 => NO_ROUTE.to_owned(),
-        error => error.cause(),
+        admin_port::Error::Refused { status, .. } if status.as_u16() == 404 => LoadError::NoRoute,
+        error => LoadError::Other(error.cause()),
     })
 }

@@ -50,7 +50,9 @@ impl Reports<'_> {
         let answers = members.values().zip(reports).map(|(member, report)| Answer {
             id: Some(member.id),
             address: address_of(member),
-            report: report.unwrap_or_else(|silent| Err(format!("it {silent}"))),
+            report: report
+                .unwrap_or_else(|silent| Err(format!("it {silent}")))
+                .map_err(LoadError::Other),
         });
         Ok(answers.collect())
     }
