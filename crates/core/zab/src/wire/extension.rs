@@ -319,6 +319,9 @@ mod tests {
             let mut bytes = Vec::new();
             with_health.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(with_health));
+            // Release 0.3.0 sends no last flag.
+            let older = Status::decode(&mut Reader::new(&bytes[..bytes.len() - 1])).unwrap();
+            assert_eq!(older.health, Some(Health { is_refused: false, ..health }));
             let mut bytes = Vec::new();
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));

@@ -1,43 +1,65 @@
-//! What a member keeps while its tree differs from its leader's.
+//! What a member keeps while its tree differs from another.
 
 use proto::Zxid;
 use zab::ServerState::{Following, Leading};
 use zab::disk::{DiskCommand, Durable};
 use zab::integrity::Integrity;
 use zab::member::{Digests, Input, Output};
-use zab::wire::{FromLeader, PROTOCOL_VERSION};
+use zab::wire::{FromLeader, PROTOCOL_VERSION, Status};
 use zab::{Epoch, learner};
 
 use super::ensemble_id::Script;
 
-#[test]
-fn a_snapshot_sets_the_files_aside_after_a_digest_mismatch() {
+/// A member with `digests` that is about to join server 3.
+fn joining(digests: Digests) -> Script {
+    let mut script = Script::new(1, Integrity::Intact, None);
+    script.feed(0, Input::Digests(digests));
+    script.notify(3, Leading, 3, 2, None);
+    script.notify(2, Following, 3, 2, None);
+    script
+}
+
+/// Lets the leader send a snapshot. Returns whether the member sets its files aside for it.
+fn sets_files_aside(mut script: Script) -> bool {
     let packet = |packet| Input::Learner(learner::Input::Packet(packet));
     let epoch = Epoch(2);
+    let inputs = [
+        Input::Learner(learner::Input::Connected),
+        packet(FromLeader::LeaderInfo {
+            epoch,
+            protocol_version: PROTOCOL_VERSION,
+            extension: None,
+        }),
+        Input::Durable(Durable::AcceptedEpoch(epoch)),
+        packet(FromLeader::Snap { zxid: Zxid::new(1, 9) }),
+        Input::Learner(learner::Input::SnapshotReceived { digest: 0 }),
+        packet(FromLeader::NewLeader { epoch, config: None }),
+    ];
+    let mut outputs = inputs.into_iter().flat_map(|input| script.feed(0, input));
+    let origin = outputs.find_map(|output| match output {
+        Output::Disk(DiskCommand::InstallSnapshot { origin, .. }) => Some(origin),
+        _ => None,
+    });
+    origin.expect("the snapshot is installed").is_other_history
+}
+
+#[test]
+fn a_snapshot_sets_the_files_aside_after_a_digest_mismatch() {
     for differs in [false, true] {
-        let mut script = Script::new(1, Integrity::Intact, None);
-        script.feed(0, Input::Digests(Digests { differs, ..Digests::default() }));
-        script.notify(3, Leading, 3, 2, None);
-        script.notify(2, Following, 3, 2, None);
-        let inputs = [
-            Input::Learner(learner::Input::Connected),
-            packet(FromLeader::LeaderInfo {
-                epoch,
-                protocol_version: PROTOCOL_VERSION,
-                extension: None,
-            }),
-            Input::Durable(Durable::AcceptedEpoch(epoch)),
-            packet(FromLeader::Snap { zxid: Zxid::new(1, 9) }),
-            Input::Learner(learner::Input::SnapshotReceived { digest: 0 }),
-            packet(FromLeader::NewLeader { epoch, config: None }),
-        ];
-        let mut outputs = inputs.into_iter().flat_map(|input| script.feed(0, input));
-        let is_set_aside = outputs.find_map(|output| match output {
-            Output::Disk(DiskCommand::InstallSnapshot { origin, .. }) => {
-                Some(origin.is_other_history)
-            }
-            _ => None,
-        });
-        assert_eq!(is_set_aside, Some(differs));
+        assert_eq!(sets_files_aside(joining(Digests { differs, ..Digests::default() })), differs);
+    }
+}
+
+#[test]
+fn a_snapshot_sets_the_files_aside_after_a_voter_has_had_another_tree() {
+    let zxid = Zxid::new(1, 5);
+    for (their_digest, differs) in [(1, false), (2, true)] {
+        let mut script = joining(Digests { recent: vec![(zxid, 1)], ..Digests::default() });
+        let digests = vec![(zxid, their_digest)];
+        let status = Status { digests, digest_differs: true, ..Status::default() };
+        script.notify(2, Following, 3, 2, Some(status));
+        // The dispute ends with that voter's report, although no quorum has decided it.
+        script.notify(2, Following, 3, 2, Some(Status::default()));
+        assert_eq!(sets_files_aside(script), differs);
     }
 }

@@ -399,6 +399,11 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
         let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false));
         assert_eq!(found, can_elect, "{kind:?}");
     }
+    let mut refused = voter(ServerState::Looking, false, 0).unwrap();
+    refused.status.as_mut().unwrap().health =
+        Some(Health { is_refused: true, ..Health::default() });
+    let all = [voter(ServerState::Following, true, 0), Some(refused), None];
+    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false)));
     let mut complaining = voter(ServerState::Looking, true, 0).unwrap();
     complaining.status.as_mut().unwrap().ensemble =
         Some(EnsembleId { value: 3, is_confirmed: true });
