@@ -96,7 +96,7 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     let has_suites = !suites.is_empty();
     run_all(args, suites, |nextest| {
         if args.level() == Level::WithoutPeers {
-            return Ok(vec![rust::run_without_peers(&mut args.command(nextest)?)?]);
+            return rust::run_without_peers(&mut args.command(nextest)?);
         }
         let mut finished = Vec::new();
         for (index, count) in args.io_thread_counts().into_iter().enumerate() {

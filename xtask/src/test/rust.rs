@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::process::Command;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use tempfile::NamedTempFile;
@@ -30,8 +30,9 @@ pub(super) fn run(name: String, nextest: &mut Command) -> Result<Finished> {
     Ok(Finished { name, outcome, details, took: start.elapsed() })
 }
 
-/// Runs the tests that need no peer, and writes the others to [`peers::remaining_list`].
-pub(super) fn run_without_peers(nextest: &mut Command) -> Result<Finished> {
+/// Runs the tests that need no peer, and writes the others to [`peers::remaining_list`]. Those get a
+/// line of their own in the summary, because a running test cannot tell nextest that it is skipped.
+pub(super) fn run_without_peers(nextest: &mut Command) -> Result<Vec<Finished>> {
     let _links = peers::hide(nextest)?;
     let mut finished = run("Rust tests without peers".to_owned(), nextest)?;
     let list = peers::remaining_list();
@@ -40,14 +41,17 @@ pub(super) fn run_without_peers(nextest: &mut Command) -> Result<Finished> {
     if finished.outcome == Outcome::Skipped {
         finished.outcome = Outcome::Passed;
     }
-    let count = finished.details.len();
-    finished.details = vec![
-        format!(
-            "{count} tests need a peer or root and ended early; nextest counts them as passed."
-        ),
-        format!("{} lists them, and `cargo xtask test --peers` runs them.", list.display()),
-    ];
-    Ok(finished)
+    let count = std::mem::take(&mut finished.details).len();
+    let skipped = Finished {
+        name: format!("{count} Rust tests that need a peer or root"),
+        outcome: Outcome::Skipped,
+        details: vec![format!(
+            "{} lists them, and `cargo xtask test --peers` runs them.",
+            list.display()
+        )],
+        took: Duration::ZERO,
+    };
+    Ok(vec![finished, skipped])
 }
 
 /// The filter for `--only`: `TEXT` is part of a test's name, and `CRATE: TEXT` also names its crate.
