@@ -1,8 +1,11 @@
 //! Recovery at startup, compared with what was durable.
 
-use persistence::{Loaded, OpenError, Opened};
+use persistence::{Loaded, OpenError, Opened, Scope};
 use proto::Zxid;
+use storage::SET_ASIDE_FOLDERS;
 use storage::log::LogChain;
+use storage::vfs::Vfs;
+use tree::DataTree;
 use zab::integrity::Recovered;
 
 use super::Drive;
@@ -61,8 +64,19 @@ impl Drive {
         if rng.chance(500) { self.kill(rng) } else { self.lose_power(rng) }
     }
 
-    pub(crate) fn has_set_aside(&self) -> bool {
-        storage::Keep::SetAside.has_history(&self.vfs, &self.files.dirs)
+    /// The trees that an operator would get from the files that were set aside.
+    pub(crate) fn trees_set_aside(&self) -> impl Iterator<Item = DataTree> {
+        SET_ASIDE_FOLDERS.into_iter().filter_map(|folder| {
+            let dirs = &self.files.dirs;
+            let copy = Drive::empty(dirs.clone(), self.files.log, true);
+            for dir in [dirs.snap_dir(), dirs.log_dir()] {
+                for file in self.vfs.list(&dir.join(folder)).ok()? {
+                    let bytes = self.vfs.read(dir.join(folder).join(&file.name)).ok()?;
+                    copy.vfs.put(dir.join(&file.name), &bytes);
+                }
+            }
+            Some(copy.files.load(Scope::Everything).ok()?.tree)
+        })
     }
 
     fn open(&self) -> Result<Opened, OpenError> {

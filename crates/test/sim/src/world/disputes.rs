@@ -5,6 +5,7 @@ use proto::ServerId;
 use zab::member::{self, Member};
 
 use super::World;
+use crate::machine::is_diverged;
 
 impl World {
     /// The servers repair every wrong tree, or they report a dispute that no quorum of witnesses can
@@ -38,7 +39,10 @@ impl World {
     /// the leader's log. The right tree must then be in files that were set aside.
     pub(super) fn is_right_tree_only_in_files(&self) -> bool {
         self.diverged.len() == self.machines.len()
-            && self.right_set_aside.iter().any(|id| self.machines[id].disk.has_set_aside())
+            && self.right_set_aside.iter().any(|(id, zxid)| {
+                let mut trees = self.machines[id].disk.trees_set_aside();
+                trees.any(|tree| !is_diverged(&tree) && tree.last_processed() >= *zxid)
+            })
     }
 
     fn check_dispute(&self) -> Result<(), &'static str> {

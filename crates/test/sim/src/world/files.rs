@@ -30,8 +30,9 @@ impl World {
         if let StorageCommand::Install { origin, .. } = command
             && origin.is_other_history
             && !self.diverged.contains(&id)
+            && let Some(server) = &self.machines[&id].server
         {
-            self.right_set_aside.insert(id);
+            self.right_set_aside.insert(id, server.tree.last_processed());
         }
         if let StorageCommand::CurrentEpoch(epoch) = command
             && self.machines[&id].leader().is_some()

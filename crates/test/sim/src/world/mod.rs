@@ -91,8 +91,9 @@ pub(crate) struct World {
     grant: Option<Grant>,
     /// Servers whose tree is not what the transactions give.
     diverged: BTreeSet<ServerId>,
-    /// The servers that were to set the right tree aside for a snapshot, in the present dispute.
-    right_set_aside: BTreeSet<ServerId>,
+    /// The servers that were to set the right tree aside for a snapshot, in the present dispute, and
+    /// where that tree ended.
+    right_set_aside: BTreeMap<ServerId, Zxid>,
     /// Whether one ever was.
     has_wrong_digests: bool,
 }
@@ -215,7 +216,7 @@ impl World {
             holds: Holds::default(),
             grant: None,
             diverged: BTreeSet::new(),
-            right_set_aside: BTreeSet::new(),
+            right_set_aside: BTreeMap::new(),
             has_wrong_digests: false,
             knobs,
         };

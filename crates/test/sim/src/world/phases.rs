@@ -274,8 +274,13 @@ impl World {
     fn is_equal(&self, id: ServerId, tree: &DataTree) -> Result<(), (&'static str, String)> {
         let Some(server) = &self.machines[&id].server else { return Ok(()) };
         let have = (server.tree.last_processed(), server.tree.digest());
-        let wanted = (tree.last_processed(), tree.digest());
-        if have.0 != wanted.0 || (have.1 != wanted.1 && !self.is_right_tree_only_in_files()) {
+        let mut wanted = (tree.last_processed(), tree.digest());
+        if self.is_right_tree_only_in_files()
+            && let Some(first) = self.machines.values().find_map(|it| it.server.as_ref())
+        {
+            wanted.1 = first.tree.digest();
+        }
+        if have != wanted {
             let what = format!("server {id} ends with {have:?} instead of {wanted:?}");
             return Err(("T1 determinism", what));
         }
