@@ -146,3 +146,9 @@ pub(crate) const DIVERGING_PATH: &str = "/zookeeper";
 pub(crate) fn is_diverged(tree: &DataTree) -> bool {
     tree.find(DIVERGING_PATH).is_some_and(|id| tree.node(id).persisted().version != 0)
 }
+
+/// The digest of all nodes but the one that changes in a tree that diverges.
+pub(crate) fn digest_without_divergence(tree: &DataTree) -> i64 {
+    let node = tree.node(tree.find(DIVERGING_PATH).expect("every tree has this node"));
+    tree.digest().wrapping_sub(tree::node_digest(DIVERGING_PATH, node.data(), &node.persisted()))
+}

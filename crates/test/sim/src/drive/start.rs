@@ -64,9 +64,9 @@ impl Drive {
         if rng.chance(500) { self.kill(rng) } else { self.lose_power(rng) }
     }
 
-    /// The trees that an operator would get from the files that were set aside.
-    pub(crate) fn trees_set_aside(&self) -> impl Iterator<Item = DataTree> {
-        SET_ASIDE_FOLDERS.into_iter().filter_map(|folder| {
+    /// The trees that an operator would get from the files that were set aside, up to `zxid`.
+    pub(crate) fn trees_set_aside(&self, zxid: Zxid) -> impl Iterator<Item = DataTree> {
+        SET_ASIDE_FOLDERS.into_iter().filter_map(move |folder| {
             let dirs = &self.files.dirs;
             let copy = Drive::empty(dirs.clone(), self.files.log, true);
             for dir in [dirs.snap_dir(), dirs.log_dir()] {
@@ -75,7 +75,7 @@ impl Drive {
                     copy.vfs.put(dir.join(&file.name), &bytes);
                 }
             }
-            Some(copy.files.load(Scope::Everything).ok()?.tree)
+            Some(copy.files.load(Scope::UpTo(zxid)).ok()?.tree)
         })
     }
 

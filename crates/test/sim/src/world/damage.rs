@@ -163,7 +163,7 @@ impl World {
     /// A node changes in memory, as by a bug or a bad memory cell.
     pub(super) fn diverge(&mut self, id: ServerId) {
         self.note(format_args!("{id} diverges"));
-        self.right_set_aside.clear();
+        self.last_right_tree = None;
         let Some(server) = &mut self.machine(id).server else { return };
         let (zxid, op) = (server.tree.last_processed(), OpCode::SetData.code());
         let header = TxnHeader { client_id: SessionId(0), cxid: 0, zxid, time_ms: 0, op };

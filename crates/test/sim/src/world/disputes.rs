@@ -5,7 +5,6 @@ use proto::ServerId;
 use zab::member::{self, Member};
 
 use super::World;
-use crate::machine::is_diverged;
 
 impl World {
     /// The servers repair every wrong tree, or they report a dispute that no quorum of witnesses can
@@ -38,11 +37,10 @@ impl World {
     /// Whether every server has had to take a wrong snapshot, because further faults have left it behind
     /// the leader's log. The right tree must then be in files that were set aside.
     pub(super) fn is_right_tree_only_in_files(&self) -> bool {
+        let Some((zxid, digest)) = self.last_right_tree else { return false };
+        let mut trees = self.machines.values().flat_map(|it| it.disk.trees_set_aside(zxid));
         self.diverged.len() == self.machines.len()
-            && self.right_set_aside.iter().any(|(id, zxid)| {
-                let mut trees = self.machines[id].disk.trees_set_aside();
-                trees.any(|tree| !is_diverged(&tree) && tree.last_processed() >= *zxid)
-            })
+            && trees.any(|tree| (tree.last_processed(), tree.digest()) == (zxid, digest))
     }
 
     fn check_dispute(&self) -> Result<(), &'static str> {

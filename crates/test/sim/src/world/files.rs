@@ -27,12 +27,12 @@ impl World {
 
     pub(super) fn storage_command(&mut self, id: ServerId, command: StorageCommand) {
         self.note(format_args!("{id} is to do {command:?}"));
-        if let StorageCommand::Install { origin, .. } = command
-            && origin.is_other_history
+        if let StorageCommand::Install { .. } = command
             && !self.diverged.contains(&id)
             && let Some(server) = &self.machines[&id].server
         {
-            self.right_set_aside.insert(id, server.tree.last_processed());
+            let replaced = (server.tree.last_processed(), server.tree.digest());
+            self.last_right_tree = self.last_right_tree.max(Some(replaced));
         }
         if let StorageCommand::CurrentEpoch(epoch) = command
             && self.machines[&id].leader().is_some()

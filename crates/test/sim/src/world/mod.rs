@@ -91,11 +91,10 @@ pub(crate) struct World {
     grant: Option<Grant>,
     /// Servers whose tree is not what the transactions give.
     diverged: BTreeSet<ServerId>,
-    /// The servers that were to set the right tree aside for a snapshot, in the present dispute, and
-    /// where that tree ended.
-    right_set_aside: BTreeMap<ServerId, Zxid>,
     /// Whether one ever was.
     has_wrong_digests: bool,
+    /// The zxid and digest of the latest right tree that a snapshot has replaced since a tree diverged.
+    last_right_tree: Option<(Zxid, i64)>,
 }
 
 /// Runs one seed.
@@ -216,7 +215,7 @@ impl World {
             holds: Holds::default(),
             grant: None,
             diverged: BTreeSet::new(),
-            right_set_aside: BTreeMap::new(),
+            last_right_tree: None,
             has_wrong_digests: false,
             knobs,
         };

@@ -13,7 +13,7 @@ use super::event::Event;
 use super::files::RETRY_MS;
 use crate::Report;
 use crate::history_checker::{End, check_history};
-use crate::machine::Machine;
+use crate::machine::{Machine, digest_without_divergence};
 
 impl World {
     pub(super) fn run(mut self) -> Report {
@@ -273,13 +273,13 @@ impl World {
     /// Whether a server has the expected tree, and no orphaned request or watch.
     fn is_equal(&self, id: ServerId, tree: &DataTree) -> Result<(), (&'static str, String)> {
         let Some(server) = &self.machines[&id].server else { return Ok(()) };
-        let have = (server.tree.last_processed(), server.tree.digest());
-        let mut wanted = (tree.last_processed(), tree.digest());
-        if self.is_right_tree_only_in_files()
-            && let Some(first) = self.machines.values().find_map(|it| it.server.as_ref())
-        {
-            wanted.1 = first.tree.digest();
-        }
+        let digest = if self.is_right_tree_only_in_files() {
+            digest_without_divergence
+        } else {
+            DataTree::digest
+        };
+        let have = (server.tree.last_processed(), digest(&server.tree));
+        let wanted = (tree.last_processed(), digest(tree));
         if have != wanted {
             let what = format!("server {id} ends with {have:?} instead of {wanted:?}");
             return Err(("T1 determinism", what));
