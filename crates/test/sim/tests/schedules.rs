@@ -143,6 +143,7 @@ schedules! {
     expiry_slow_election
     expiry_slow_reconnect
     gray_accused_returns
+    gray_all_have_given_way
     gray_blocked_port
     gray_deserted_leader
     gray_detection_off
@@ -160,6 +161,7 @@ schedules! {
     gray_slow_epochs
     gray_small_mtu
     gray_starved
+    gray_two_have_given_way
     gray_unheard_follower
     gray_unrelated_faults
     gray_voter_fails_in_election
