@@ -70,6 +70,15 @@ test.describe("a translation", () => {
     expect(toChinese(enabling("/a", "alice. An unknown warning"))).toBeUndefined();
   });
 
+  test("names the absent servers only if the event does", () => {
+    const event =
+      "This server stays out of another ensemble, that of server 1, 2, and keeps its files. Decide which " +
+      "data is right. On each server with the wrong data, stop it, run `mv version-2 version-2.old` in its " +
+      "dataDir and dataLogDir, and start it";
+    expect(toChinese(event)).toMatch(/服务器 1, 2 .*再启动它$/);
+    expect(toChinese(`${event}. Also start server 4, which a quorum may need`)).toMatch(/另请启动服务器 4，/);
+  });
+
   test("is refused if a path gives a plan two readings", () => {
     const path = "/a do not apply to /b";
     const plan = `the grants that protect ${path} do not apply to /c, so others may get access; check the roles for that path`;

@@ -67,12 +67,8 @@ export const EVENTS: Catalog = {
       "正在等待{servers}，其上可能有其他服务器缺少的写入：本服务器的数据恢复自备份，且曾拒绝加入一个更早的集群，而 Java 投票成员不会报告自己是否丢失了写入。如果它们已无法找回，请停止本服务器，将 version-2 移出其 dataDir 和 dataLogDir，然后再次运行 `oxkeeper restore`",
     ],
     [
-      "This server stays out of another ensemble, that of server {ids}, and keeps its files. Decide which data is right. On each server with the wrong data, stop it, run `mv version-2 version-2.old` in its dataDir and dataLogDir, and start it. Also start server {absent}, which a quorum may need",
-      "本服务器不加入服务器 {ids} 所在的另一个集群，并保留自己的文件。请判断哪份数据正确。对每台数据有误的服务器，先停止它，在其 dataDir 和 dataLogDir 中运行 `mv version-2 version-2.old`，再启动它。另请启动服务器 {absent}，法定人数可能需要它",
-    ],
-    [
-      "This server stays out of another ensemble, that of server {ids}, and keeps its files. Decide which data is right. On each server with the wrong data, stop it, run `mv version-2 version-2.old` in its dataDir and dataLogDir, and start it",
-      "本服务器不加入服务器 {ids} 所在的另一个集群，并保留自己的文件。请判断哪份数据正确。对每台数据有误的服务器，先停止它，在其 dataDir 和 dataLogDir 中运行 `mv version-2 version-2.old`，再启动它",
+      "This server stays out of another ensemble, that of server {ids}, and keeps its files. Decide which data is right. On each server with the wrong data, stop it, run `mv version-2 version-2.old` in its dataDir and dataLogDir, and start it{more:alsoStart}",
+      "本服务器不加入服务器 {ids} 所在的另一个集群，并保留自己的文件。请判断哪份数据正确。对每台数据有误的服务器，先停止它，在其 dataDir 和 dataLogDir 中运行 `mv version-2 version-2.old`，再启动它{more}",
     ],
     ["In sync with {server:server}", "已与{server}同步"],
     [
@@ -217,6 +213,14 @@ export const EVENTS: Catalog = {
     [
       "If that data is permanently lost, stop a server that abstains and run `oxkeeper accept-data-loss` there. If most hosts are lost, or the ensemble was recovered from that, run `oxkeeper member recover`",
       "如果这些数据已永久丢失，请停止一台弃权的服务器，并在其上运行 `oxkeeper accept-data-loss`。如果多数主机已丢失，或集群曾因此执行过恢复，请运行 `oxkeeper member recover`",
+    ],
+  ],
+
+  alsoStart: [
+    ["", ""],
+    [
+      ". Also start server {absent}, which a quorum may need",
+      "。另请启动服务器 {absent}，法定人数可能需要它",
     ],
   ],
 
