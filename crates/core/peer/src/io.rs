@@ -286,6 +286,8 @@ pub enum StorageCommand {
     ConfirmCopy,
     /// Persist that restored data has met a voter with other data.
     MarkOpposed,
+    /// Persist whether the tree is in a dispute that no quorum has decided.
+    Dispute(Option<Zxid>),
     /// Truncate the log after `to`; zero empties the disk.
     Truncate {
         /// The last zxid to keep.
@@ -319,6 +321,7 @@ impl StorageCommand {
             | StorageCommand::EnsembleId(_)
             | StorageCommand::ConfirmCopy
             | StorageCommand::MarkOpposed
+            | StorageCommand::Dispute(_)
             | StorageCommand::BeginRepair(_) => false,
         }
     }

@@ -145,6 +145,7 @@ impl Follower {
                         StorageCommand::Trial => Durable::Trial,
                         StorageCommand::ConfirmCopy => Durable::CopyConfirmed,
                         StorageCommand::MarkOpposed => Durable::Opposed,
+                        StorageCommand::Dispute(zxid) => Durable::Dispute(zxid),
                         StorageCommand::BeginRepair(why) => Durable::RepairBegun(why),
                         StorageCommand::Install { zxid, upto, .. } => {
                             assert_eq!(zxid, upto, "nothing follows the snapshots of these tests");

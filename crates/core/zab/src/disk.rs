@@ -27,6 +27,8 @@ pub enum DiskCommand {
     ConfirmCopy,
     /// Persist [`crate::integrity::Recovered::was_opposed`]. Ordered with the epoch writes.
     MarkOpposed,
+    /// Persist [`crate::integrity::Recovered::disputed_at`]. Ordered with the epoch writes.
+    PersistDispute(Option<Zxid>),
     /// Append to the log. Between the arrival of a snapshot and its installation: to the log
     /// that will belong to it, while the old history stays in effect.
     Append(ProposedTxn),
@@ -75,6 +77,8 @@ pub enum Durable {
     CopyConfirmed,
     /// [`DiskCommand::MarkOpposed`].
     Opposed,
+    /// [`DiskCommand::PersistDispute`].
+    Dispute(Option<Zxid>),
     /// The log up to here.
     Log {
         /// The last durable zxid.

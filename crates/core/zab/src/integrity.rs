@@ -179,6 +179,9 @@ pub struct Recovered {
     pub copy_of: Option<ServerId>,
     /// Whether restored data has met a voter with other data.
     pub was_opposed: bool,
+    /// Set while the tree has differed from another and no quorum has decided: a quorum that has the same
+    /// tree at this zxid or later confirms it.
+    pub disputed_at: Option<Zxid>,
 }
 
 impl Recovered {
@@ -205,11 +208,10 @@ impl Recovered {
             Durable::EnsembleId(id) => self.ensemble = id,
             Durable::CopyConfirmed | Durable::Truncated { to: Zxid::ZERO } => self.copy_of = None,
             Durable::Opposed => self.was_opposed = true,
+            Durable::Dispute(zxid) => self.disputed_at = zxid,
+            Durable::Snapshot { .. } => self.disputed_at = None,
             Durable::RepairBegun(reason) => self.begin_repair(reason),
-            Durable::Log { .. }
-            | Durable::Truncated { .. }
-            | Durable::Snapshot { .. }
-            | Durable::Trial => {}
+            Durable::Log { .. } | Durable::Truncated { .. } | Durable::Trial => {}
         }
     }
 

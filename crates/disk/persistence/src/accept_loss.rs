@@ -70,6 +70,7 @@ impl Files {
                 ensemble: ensemble(state),
                 copy_of: state.copy_of,
                 was_opposed: false,
+                disputed_at: None,
             };
             store.write_member(member, state)?;
         } else {

@@ -221,6 +221,7 @@ impl Disk {
                 (self.persist(Durable::RepairBegun(reason))?, None)
             }
             StorageCommand::MarkOpposed => (self.persist(Durable::Opposed)?, None),
+            StorageCommand::Dispute(zxid) => (self.persist(Durable::Dispute(zxid))?, None),
             StorageCommand::ConfirmCopy => (self.persist(Durable::CopyConfirmed)?, None),
             StorageCommand::Truncate { to, reload } => {
                 self.begin_log();
@@ -308,6 +309,9 @@ impl Disk {
         }
         (self.durable, self.outside_data, self.state.is_unsynchronized) = (upto, None, false);
         self.state.bind();
+        if let Some(member) = &mut self.state.member {
+            member.note(Durable::Snapshot { upto });
+        }
         Ok(self.state.set_copy_of(origin.leader)?)
     }
 

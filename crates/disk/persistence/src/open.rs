@@ -223,9 +223,11 @@ impl Files {
         let committed = state.map_or(Zxid::ZERO, |state| state.committed);
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };
-        let State { copy_of, was_opposed, .. } = store.state();
+        let State { copy_of, was_opposed, is_disputed, .. } = store.state();
+        // The file has no room for the zxid, and the end of the history is no earlier.
+        let disputed_at = is_disputed.then_some(last);
         let ensemble = store.written.and_then(ensemble);
-        Ok(Recovered { position, integrity, ensemble, copy_of, was_opposed })
+        Ok(Recovered { position, integrity, ensemble, copy_of, was_opposed, disputed_at })
     }
 
     /// What is still known of a history that cannot be used, and can be read up to `readable`.
@@ -254,6 +256,7 @@ impl Files {
             // Only a copy that was outvoted is known to have nothing that is worth keeping.
             copy_of: marked.and_then(|state| state.copy_of),
             was_opposed: false,
+            disputed_at: None,
         }
     }
 }

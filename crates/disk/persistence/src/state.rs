@@ -125,6 +125,7 @@ impl StateStore {
             is_confirmed: old.is_confirmed,
             copy_of: old.copy_of,
             was_opposed: old.was_opposed,
+            is_disputed: old.is_disputed,
             repairs: old.repairs,
             condition: if has_epochs && (is_short || is_marked) {
                 Condition::Unsure
@@ -235,6 +236,7 @@ impl StateStore {
         state.is_unsynchronized = self.is_unsynchronized;
         state.copy_of = member.copy_of;
         state.was_opposed = member.was_opposed && member.integrity == Integrity::New;
+        state.is_disputed = member.disputed_at.is_some();
         if self.epoch_files.current > Some(epochs.current) {
             self.epochs.set_current(epochs.current)?;
             self.epoch_files.current = Some(epochs.current);

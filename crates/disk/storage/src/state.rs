@@ -43,6 +43,7 @@ const HAS_LOST: i32 = 8;
 // Only 0.2.0 uses 16 and 32.
 const IS_UNSYNCHRONIZED: i32 = 64;
 const WAS_OPPOSED: i32 = 128;
+const IS_DISPUTED: i32 = 256;
 
 /// Whether the history of a member could be relied on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -108,6 +109,8 @@ pub struct State {
     pub is_unsynchronized: bool,
     /// Whether restored data has met a voter with other data.
     pub was_opposed: bool,
+    /// Whether the tree has differed from another server's, and no quorum has decided.
+    pub is_disputed: bool,
     /// The history reaches at least this zxid.
     pub durable: Zxid,
     /// The last zxid known to be committed.
@@ -299,6 +302,7 @@ fn encode(sequence: i64, state: &State, binding: Binding) -> Vec<u8> {
             | flag(state.is_confirmed, IS_CONFIRMED)
             | flag(state.is_unsynchronized, IS_UNSYNCHRONIZED)
             | flag(state.was_opposed, WAS_OPPOSED)
+            | flag(state.is_disputed, IS_DISPUTED)
             | flag(state.is_closed, IS_CLOSED)
             | flag(state.lost.is_some(), HAS_LOST),
     );
@@ -353,6 +357,7 @@ fn decode(slot: &[u8]) -> Option<Slot> {
         is_confirmed: flags & IS_CONFIRMED != 0,
         is_unsynchronized: flags & IS_UNSYNCHRONIZED != 0,
         was_opposed: flags & WAS_OPPOSED != 0,
+        is_disputed: flags & IS_DISPUTED != 0,
         copy_of,
         durable: Zxid(durable),
         committed: Zxid(committed),
@@ -385,6 +390,7 @@ mod tests {
             is_confirmed: true,
             is_unsynchronized: true,
             was_opposed: true,
+            is_disputed: true,
             copy_of: Some(ServerId(0)),
             durable: Zxid::new(3, counter),
             committed: Zxid::new(3, 1),

@@ -158,6 +158,7 @@ schedules! {
     gray_overload_ends
     gray_short_epoch_wait
     gray_short_init_limit
+    gray_shut_in_voter
     gray_slow_epochs
     gray_small_mtu
     gray_starved

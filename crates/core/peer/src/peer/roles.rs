@@ -309,6 +309,7 @@ impl Peer {
             }
             DiskCommand::InstallSnapshot { zxid, upto, origin } => self.install(zxid, upto, origin),
             DiskCommand::MarkOpposed => StorageCommand::MarkOpposed,
+            DiskCommand::PersistDispute(zxid) => StorageCommand::Dispute(zxid),
             DiskCommand::ConfirmCopy => StorageCommand::ConfirmCopy,
             DiskCommand::PersistView(view) => {
                 return self.emit_after_log(Output::PersistView(view));

@@ -368,6 +368,7 @@ impl Leader {
             Durable::EnsembleId(_)
             | Durable::RepairBegun(_)
             | Durable::CopyConfirmed
+            | Durable::Dispute(_)
             | Durable::Opposed
             | Durable::Trial => {}
         }

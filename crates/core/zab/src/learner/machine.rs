@@ -551,6 +551,7 @@ impl Learner {
             Durable::EnsembleId(_)
             | Durable::RepairBegun(_)
             | Durable::CopyConfirmed
+            | Durable::Dispute(_)
             | Durable::Opposed => {}
         }
     }

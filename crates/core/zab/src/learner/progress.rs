@@ -42,13 +42,19 @@ impl Wait {
 }
 
 impl Learner {
-    /// Whether the leader has made no progress for too long. A short `initLimit` would end the attempt
-    /// to join before this follower has complained.
+    /// Whether the leader has made no progress for too long. A short `initLimit` ends each attempt to
+    /// join early. A follower then complains for over half of it, so that the complaints of two overlap.
     pub(crate) fn has_waited_in_vain(&self) -> bool {
         let patience_ms = self.limits.patience_ms();
         let limit_ms =
-            if self.serves() { patience_ms } else { patience_ms.min(self.limits.init_ms() / 2) };
+            if self.serves() { patience_ms } else { patience_ms.min(self.limits.init_ms() / 3) };
         self.limits.detects_stalls() && self.wait.waited_ms >= limit_ms.max(1)
+    }
+
+    /// Whether the leader has answered this learner's introduction, so that address, firewall and
+    /// password are right.
+    pub(crate) fn was_accepted(&self) -> bool {
+        !matches!(self.phase, Phase::Connecting | Phase::Introducing | Phase::Ended)
     }
 
     /// Counts an interval of this server's timer.

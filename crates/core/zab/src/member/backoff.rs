@@ -15,13 +15,19 @@ const BACKOFF_MAX_MS: i64 = 2000;
 pub(super) struct Backoff {
     leader: Option<ServerId>,
     attempts: u32,
+    /// When the last attempt connects, or did.
+    connects_ms: Option<i64>,
 }
 
 impl Backoff {
-    /// Counts an attempt and returns the delay before it. The delay is part of `init_limit_ms`,
-    /// and leaves half of that to connect. A new leader may give up after `epoch_wait_ms` already.
+    /// Counts an attempt and returns the delay before it. The time that the previous attempt has
+    /// taken is deducted, so one that timed out is repeated at once.
+    ///
+    /// The delay is part of `init_limit_ms`, and leaves half of that to connect. A new leader may give
+    /// up after `epoch_wait_ms` already.
     pub(super) fn next_ms(
         &mut self,
+        now_ms: i64,
         leader: ServerId,
         init_limit_ms: i64,
         epoch_wait_ms: Option<i64>,
@@ -33,12 +39,17 @@ impl Backoff {
         self.attempts = self.attempts.saturating_add(1);
         let epoch_wait_ms = epoch_wait_ms.unwrap_or(i64::MAX).max(2 * BACKOFF_MIN_MS);
         let max_ms = (init_limit_ms.min(epoch_wait_ms) / 2).clamp(0, BACKOFF_MAX_MS);
-        doublings.map_or(0, |doublings| max_ms.min(BACKOFF_MIN_MS << doublings.min(10)))
+        let interval_ms =
+            doublings.map_or(0, |doublings| max_ms.min(BACKOFF_MIN_MS << doublings.min(10)));
+        let taken_ms = self.connects_ms.map_or(0, |at_ms| now_ms - at_ms);
+        let delay_ms = interval_ms - taken_ms.clamp(0, interval_ms);
+        self.connects_ms = Some(now_ms + delay_ms);
+        delay_ms
     }
 
-    /// Whether the attempts without a backoff have all failed.
-    pub(super) fn is_active(&self) -> bool {
-        self.attempts > IMMEDIATE_ATTEMPTS
+    /// Whether the delay before the present attempt still runs.
+    pub(super) fn is_pausing(&self, now_ms: i64) -> bool {
+        self.connects_ms.is_some_and(|at_ms| now_ms < at_ms)
     }
 }
 
@@ -98,22 +109,35 @@ mod tests {
     fn the_delay_doubles_for_each_leader_separately() {
         let mut backoff = Backoff::default();
         for leader in [1, 2] {
-            let delays = [(); 10].map(|()| backoff.next_ms(ServerId(leader), 20_000, None));
+            let delays = [(); 10].map(|()| backoff.next_ms(0, ServerId(leader), 20_000, None));
             assert_eq!(delays, [0, 0, 50, 100, 200, 400, 800, 1600, 2000, 2000]);
         }
     }
 
     #[test]
+    fn the_time_of_the_last_attempt_is_deducted() {
+        let (mut backoff, mut now_ms) = (Backoff::default(), 0);
+        let delays = [0, 0, 0, 30, 5000, 0].map(|attempt_ms| {
+            now_ms += attempt_ms;
+            let delay_ms = backoff.next_ms(now_ms, ServerId(1), 20_000, None);
+            assert_eq!(backoff.is_pausing(now_ms), delay_ms > 0);
+            now_ms += delay_ms;
+            delay_ms
+        });
+        assert_eq!(delays, [0, 0, 50, 70, 0, 400]);
+    }
+
+    #[test]
     fn the_delay_leaves_time_to_connect() {
         let mut backoff = Backoff::default();
-        assert_eq!((0..20).map(|_| backoff.next_ms(ServerId(1), 1000, None)).max(), Some(500));
+        assert_eq!((0..20).map(|_| backoff.next_ms(0, ServerId(1), 1000, None)).max(), Some(500));
     }
 
     #[test]
     fn the_delay_ends_before_a_new_leader_gives_up() {
         let mut backoff = Backoff::default();
         let longest =
-            |wait_ms| (0..20).map(|_| backoff.next_ms(ServerId(1), 20_000, Some(wait_ms))).max();
+            |wait_ms| (0..20).map(|_| backoff.next_ms(0, ServerId(1), 20_000, Some(wait_ms))).max();
         assert_eq!([600, 0].map(longest), [Some(300), Some(BACKOFF_MIN_MS)]);
     }
 }

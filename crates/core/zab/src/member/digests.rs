@@ -37,8 +37,6 @@ pub(super) struct Verification {
     /// See [`super::Input::FailedCheck`].
     pub(super) has_failed_check: bool,
     dispute: Option<Dispute>,
-    /// The zxid of a dispute that no quorum has decided. It outlasts the reports of the other side.
-    contradicted_at: Option<Zxid>,
 }
 
 /// A mismatch with a transaction or with another voter. Agreement before `zxid` proves nothing.
@@ -78,6 +76,7 @@ impl Member {
     pub fn is_comparing(&self) -> bool {
         let is_unsettled = self.verification.dispute.is_some()
             || self.verification.has_failed_check
+            || self.recovered.disputed_at.is_some()
             || self.copy_of().is_some()
             || self.repairs.is_unconfirmed();
         self.is_verifying() || (is_unsettled && self.zab_state() == ZabState::Broadcast)
@@ -95,7 +94,7 @@ impl Member {
 
     /// Whether this tree has differed from another, and no quorum has confirmed either since.
     pub(super) fn has_unsettled_difference(&self) -> bool {
-        self.knows_of_mismatch() || self.verification.contradicted_at.is_some()
+        self.knows_of_mismatch() || self.recovered.disputed_at.is_some()
     }
 
     /// See [`super::Recovered::copy_of`].
@@ -118,14 +117,24 @@ impl Member {
         self.confirm_new_tree(comparison);
         self.advance_dispute(now_ms, comparison);
         let is_disputed = self.is_disputed();
-        if let Some(Dispute::Open { zxid, .. }) = self.verification.dispute {
-            self.verification.contradicted_at = Some(zxid);
-        }
-        self.verification.contradicted_at.take_if(|zxid| agreed >= Some(*zxid));
+        self.record_dispute(agreed);
         if let Role::Leading(leader) = &mut self.role {
             leader.set_disputed(is_disputed);
         }
         None
+    }
+
+    /// Keeps a dispute on disk until a quorum has this tree. The other side may stop, or this server may
+    /// restart, while these files still hold the last right tree.
+    fn record_dispute(&mut self, agreed: Option<Zxid>) {
+        let disputed_at = match self.verification.dispute {
+            Some(Dispute::Open { zxid, .. } | Dispute::Unresolved { zxid }) => Some(zxid),
+            Some(Dispute::Won) | None => self.recovered.disputed_at,
+        };
+        let undecided = disputed_at.filter(|zxid| agreed < Some(*zxid));
+        if std::mem::replace(&mut self.recovered.disputed_at, undecided) != undecided {
+            self.outputs.push_back(Output::Disk(DiskCommand::PersistDispute(undecided)));
+        }
     }
 
     fn advance_dispute(&mut self, now_ms: i64, comparison: &Comparison) {

@@ -34,6 +34,9 @@ pub(super) struct HealthMonitor {
     shared_pauses_until_ms: i64,
     /// The leader for which this server waits in vain, or did until its last role ended.
     waits_for: Option<ServerId>,
+    /// The leader of the last role, which may be this server, until that role has shown that this server
+    /// can take part in one. See [`Health::is_unproven`].
+    unproven_under: Option<ServerId>,
     /// Since when this server asks the other voters whether its role should end.
     asking_since_ms: Option<i64>,
     /// Until when the links of this server are taken to be coming back.
@@ -56,6 +59,7 @@ impl HealthMonitor {
             pauses: Pauses::new(limits.heartbeat_timeout_ms),
             shared_pauses_until_ms: i64::MIN,
             waits_for: None,
+            unproven_under: None,
             asking_since_ms: None,
             cut_off_until_ms: i64::MIN,
             last_cut_off_ms: None,
@@ -72,6 +76,11 @@ impl HealthMonitor {
 
     pub(super) fn paused(&mut self, now_ms: i64, paused_ms: i64) {
         self.pauses.record(now_ms, paused_ms);
+    }
+
+    /// The present role has an established leader.
+    pub(super) fn note_established(&mut self) {
+        self.unproven_under = None;
     }
 
     pub(super) fn note_pauses_elsewhere(&mut self, report: &Report) {
@@ -140,7 +149,7 @@ impl Member {
             has_given_way: self.has_given_way(),
             has_pauses: self.health.pauses.are_noticeable(),
             serves: self.serves(),
-            is_refused: self.backoff.is_active() && !self.ended_role().has_timed_out,
+            is_unproven: self.health.unproven_under.is_some(),
         })
     }
 
@@ -189,12 +198,16 @@ impl Member {
         }
     }
 
-    /// Since when the others have been able to elect a leader without this server. Voters that still
-    /// try to follow it cannot, but they are awaited for one heartbeat timeout at most.
-    pub(super) fn waiting_since_ms(&self) -> i64 {
+    /// Whether the others have had time to elect a leader without this server. Voters that still try to
+    /// follow it cannot, but they are awaited for one heartbeat timeout at most.
+    pub(super) fn has_stood_back(&self, now_ms: i64) -> bool {
         let latest_ms =
             self.role_began_ms.saturating_add(self.settings.limits.heartbeat_timeout_ms);
-        self.health.followed_ms.clamp(self.role_began_ms, latest_ms)
+        let since_ms = self.health.followed_ms.clamp(self.role_began_ms, latest_ms);
+        // A leader that nobody could join also lets the others that have given way stand first. With
+        // equal waits it would win every election by its rank.
+        let turns = if self.health.unproven_under == Some(self.me) { 2 } else { 1 };
+        now_ms - since_ms >= turns * self.stand_back_ms()
     }
 
     /// The other voters that have lately given way.
@@ -210,7 +223,7 @@ impl Member {
         let ended = self.health.timer.as_mut().and_then(|timer| timer.expire(now_ms));
         let Some(interval_ms) = ended else { return };
         if let Role::Learning { learner, observers, .. } = &mut self.role {
-            if self.settings.limits.detects_stalls() {
+            if self.settings.limits.detects_stalls() && !self.backoff.is_pausing(now_ms) {
                 learner.count_wait(interval_ms);
             }
             if let Some(observers) = observers {
@@ -253,14 +266,11 @@ impl Member {
         let given_way = self.given_way(now_ms);
         let is_held_down = self.has_given_way() || !given_way.is_empty();
         if let Some((learner, leader)) = self.learner() {
-            // Followers whose synchronizations time out in turns would never complain at the same time otherwise.
-            let cannot_join = self.backoff.is_active()
-                && self.ended_role().has_timed_out
-                && self.settings.limits.detects_stalls()
-                && self.reports.last(leader).is_some_and(|report| report.health().serves);
-            let is_stalled = learner.has_waited_in_vain() || cannot_join;
-            let waits =
-                learner.out_of_contact_since_ms().is_some() || (is_stalled && !is_held_down);
+            let waits = learner.out_of_contact_since_ms().is_some()
+                || (learner.has_waited_in_vain() && !is_held_down);
+            if waits && learner.was_accepted() {
+                self.health.unproven_under = None;
+            }
             self.health.waits_for = waits.then_some(leader);
         }
         self.announce_change(history);
@@ -298,8 +308,9 @@ impl Member {
         }
     }
 
-    /// A role has begun.
-    pub(super) fn withdraw_complaint(&mut self, history: &dyn History) {
+    /// A role under `leader` has begun, which withdraws any complaint.
+    pub(super) fn note_new_role(&mut self, leader: ServerId, history: &dyn History) {
+        self.health.unproven_under = Some(leader);
         self.health.asking_since_ms = None;
         self.health.cut_off_until_ms = i64::MIN;
         self.health.last_cut_off_ms = None;
@@ -314,7 +325,7 @@ impl Member {
         let current = Health {
             has_pauses: false,
             serves: false,
-            is_refused: false,
+            is_unproven: false,
             ..self.own_health().unwrap_or_default()
         };
         let has_changed = std::mem::replace(&mut self.health.announced, current) != current;

@@ -237,8 +237,4 @@ pub struct EndedRole {
     pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].
     pub logs_session_moves: bool,
-    /// Whether it was that of a leader that no quorum joined.
-    pub has_led_in_vain: bool,
-    /// Whether it was that of a learner whose leader did not go on in time.
-    pub has_timed_out: bool,
 }

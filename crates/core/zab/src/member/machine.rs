@@ -391,7 +391,7 @@ impl Member {
             }
             election::Output::Decided { state, vote } => {
                 self.begin(now_ms, state, vote, history);
-                self.withdraw_complaint(history);
+                self.note_new_role(vote.leader, history);
                 self.review(now_ms, history);
             }
             election::Output::VoterLooking { voter, peer_epoch } => {
@@ -482,7 +482,8 @@ impl Member {
         let feeds = self.settings.is_observer_master && learner.kind() == Kind::Follower;
         let observers =
             feeds.then(|| Box::new(ObserverMaster::new(self.me, limits, self.config.clone())));
-        let backoff_ms = self.backoff.next_ms(leader, limits.init_ms(), limits.epoch_wait_max_ms);
+        let backoff_ms =
+            self.backoff.next_ms(now_ms, leader, limits.init_ms(), limits.epoch_wait_max_ms);
         self.outputs.push_back(Output::Follow { leader, backoff_ms });
         self.role = Role::Learning { leader, learner: Box::new(learner), observers };
         self.update_leader_liveness(now_ms);
@@ -554,6 +555,7 @@ impl Member {
                 self.reports.expire_votes();
                 self.logged_wait = None;
                 self.backoff = Backoff::default();
+                self.health.note_established();
                 self.early_yields = 0;
                 self.election.handle(now_ms, election::Input::Established { epoch });
                 self.outputs.push_back(output);
@@ -572,10 +574,6 @@ impl Member {
             }
             Output::Learner(learner::Output::Ended(learner::Ended::LeaderLacks(zxid))) => {
                 self.begin_repair(now_ms, Cause::LeaderLacks(zxid), history);
-            }
-            Output::Learner(learner::Output::Ended(why @ learner::Ended::Timeout)) => {
-                self.stop_following(now_ms, why);
-                self.ended_role.has_timed_out = true;
             }
             Output::Leader(leader::Output::Ended(_))
             | Output::Learner(learner::Output::Ended(_)) => {
@@ -639,8 +637,6 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
-                has_led_in_vain: false,
-                has_timed_out: false,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
@@ -648,8 +644,6 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: leader_lag_ms,
                 logs_session_moves: self.settings.limits.keeps_clients,
-                has_led_in_vain: matches!(&role, Role::Leading(leader) if !leader.was_established()),
-                has_timed_out: false,
             },
         };
         if self.ended_role.disk_lag_ms > self.settings.limits.patience_ms() {

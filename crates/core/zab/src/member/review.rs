@@ -57,9 +57,7 @@ impl Member {
         let quorums = self.consulted_quorums();
         let voters = self.reports.voters(&quorums, self.me, &own);
         let has_oracle = self.election.oracle().is_configured();
-        // Where all have given way, the server that has just failed to lead would else win again.
-        let turns = if self.ended_role().has_led_in_vain { 2 } else { 1 };
-        let has_waited = now_ms - self.waiting_since_ms() >= turns * self.stand_back_ms();
+        let has_waited = self.has_stood_back(now_ms);
         let was_opposed = self.recovered.was_opposed;
         let search = Search { began_ms: self.role_began_ms, has_waited, has_oracle, was_opposed };
         let stance = rules::stance(&voters, search);

@@ -146,15 +146,17 @@ pub struct Health {
     pub has_pauses: bool,
     /// Whether the sender has an established leader, or is one.
     pub serves: bool,
-    /// Whether the sender's attempts to join a leader keep failing at once, as with a wrong password.
-    pub is_refused: bool,
+    /// Whether the sender's last attempt to join or to lead may have failed by its own fault, such as a
+    /// firewall, a wrong password or a full disk. It is true from the start of an attempt until the sender
+    /// serves, or until a leader has accepted it and then keeps it waiting.
+    pub is_unproven: bool,
 }
 
 impl Health {
     fn encode(&self, out: &mut Vec<u8>) {
         out.put_i64(self.waits_for.map_or(-1, |server| server.0));
         out.put_i64(-1); // no second complaint
-        for flag in [self.has_given_way, self.has_pauses, self.serves, self.is_refused] {
+        for flag in [self.has_given_way, self.has_pauses, self.serves, self.is_unproven] {
             out.put_bool(flag);
         }
     }
@@ -168,7 +170,7 @@ impl Health {
             has_pauses: r.bool().ok()?,
             serves: r.bool().ok()?,
             // The preceding release ends before it.
-            is_refused: r.bool().unwrap_or(false),
+            is_unproven: r.bool().unwrap_or(false),
         })
     }
 }
@@ -313,7 +315,7 @@ mod tests {
                 has_given_way: at == 1,
                 has_pauses: at == 2,
                 serves: at == 3,
-                is_refused: at == 4,
+                is_unproven: at == 4,
             };
             let with_health = Status { health: Some(health), ..status.clone() };
             let mut bytes = Vec::new();
@@ -321,7 +323,7 @@ mod tests {
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(with_health));
             // Release 0.3.0 sends no last flag.
             let older = Status::decode(&mut Reader::new(&bytes[..bytes.len() - 1])).unwrap();
-            assert_eq!(older.health, Some(Health { is_refused: false, ..health }));
+            assert_eq!(older.health, Some(Health { is_unproven: false, ..health }));
             let mut bytes = Vec::new();
             status.encode(&mut bytes);
             assert_eq!(Status::decode(&mut Reader::new(&bytes)), Some(status));

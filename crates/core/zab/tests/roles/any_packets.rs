@@ -90,6 +90,7 @@ impl LearnerWithDisk {
             DiskCommand::PersistAcceptedEpoch(epoch) => Durable::AcceptedEpoch(epoch),
             DiskCommand::PersistCurrentEpoch(epoch) => Durable::CurrentEpoch(epoch),
             DiskCommand::MarkOpposed => Durable::Opposed,
+            DiskCommand::PersistDispute(zxid) => Durable::Dispute(zxid),
             DiskCommand::ConfirmCopy => Durable::CopyConfirmed,
             DiskCommand::InstallSnapshot { upto, .. } => Durable::Snapshot { upto },
             DiskCommand::Append(txn) => {

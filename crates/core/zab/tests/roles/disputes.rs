@@ -57,9 +57,26 @@ fn a_snapshot_sets_the_files_aside_after_a_voter_has_had_another_tree() {
         let mut script = joining(Digests { recent: vec![(zxid, 1)], ..Digests::default() });
         let digests = vec![(zxid, their_digest)];
         let status = Status { digests, digest_differs: true, ..Status::default() };
-        script.notify(2, Following, 3, 2, Some(status));
+        let outputs = script.notify(2, Following, 3, 2, Some(status));
+        let is_mark =
+            |it: &Output| matches!(it, Output::Disk(DiskCommand::PersistDispute(Some(_))));
+        assert_eq!(outputs.iter().any(is_mark), differs);
         // The dispute ends with that voter's report, although no quorum has decided it.
         script.notify(2, Following, 3, 2, Some(Status::default()));
         assert_eq!(sets_files_aside(script), differs);
+    }
+}
+
+#[test]
+fn a_stored_dispute_lasts_until_a_quorum_has_the_same_tree_at_its_zxid() {
+    let (earlier, zxid) = (Zxid::new(1, 4), Zxid::new(1, 5));
+    for (agreed, is_decided) in [(earlier, false), (zxid, true)] {
+        let recent = vec![(zxid, 1), (earlier, 1)];
+        let mut script = joining(Digests { recent, ..Digests::default() });
+        script.feed(0, Input::Durable(Durable::Dispute(Some(zxid))));
+        let digests = vec![(agreed, 1)];
+        let status = Status { digests, integrity: Integrity::Intact, ..Status::default() };
+        script.notify(2, Following, 3, 2, Some(status));
+        assert_eq!(sets_files_aside(script), !is_decided);
     }
 }

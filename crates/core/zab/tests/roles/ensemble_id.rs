@@ -54,7 +54,7 @@ impl Script {
         leader: i64,
         epoch: u32,
         status: Option<Status>,
-    ) {
+    ) -> Vec<Output> {
         let notification = Notification {
             state,
             leader: ServerId(leader),
@@ -66,7 +66,7 @@ impl Script {
             proposed: None,
             status: status.map(Box::new),
         };
-        self.feed(0, Input::Notification { from: ServerId(from), notification });
+        self.feed(0, Input::Notification { from: ServerId(from), notification })
     }
 }
 

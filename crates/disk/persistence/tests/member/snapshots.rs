@@ -113,6 +113,19 @@ fn a_crash_neither_loses_the_old_files_nor_hides_the_copy() {
 }
 
 #[test]
+fn a_dispute_outlasts_a_crash_and_ends_with_a_snapshot() {
+    let (vfs, mut disk) = ten_writes();
+    disk.execute(StorageCommand::Dispute(Some(Zxid::new(1, 7)))).unwrap();
+    let vfs = vfs.crash(Crash::Torn(0));
+    let (mut disk, recovered, last) = start(&vfs);
+    assert_eq!(recovered.disputed_at, Some(last));
+
+    let install = receive(&vfs, &mut disk, true);
+    disk.execute(install).unwrap();
+    assert_eq!(start(&vfs.crash(Crash::Torn(0))).1.disputed_at, None);
+}
+
+#[test]
 fn the_transactions_of_another_history_are_not_missed_in_the_leaders() {
     let (vfs, mut disk) = ten_writes();
     let (own, leaders) = (Zxid::new(1, 11), Zxid::new(2, 1));

@@ -198,7 +198,7 @@ impl Disk {
             }
         }
         self.begin_replacement(incoming.last());
-        self.state.copy_of = origin.leader;
+        (self.state.copy_of, self.state.disputed_at) = (origin.leader, None);
         self.files = incoming;
     }
 

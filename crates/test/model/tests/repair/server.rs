@@ -293,6 +293,7 @@ impl Server {
             DiskCommand::PersistEnsembleId(it) => self.disk.persist(Durable::EnsembleId(it)),
             DiskCommand::Trial => Durable::Trial,
             DiskCommand::MarkOpposed => self.disk.persist(Durable::Opposed),
+            DiskCommand::PersistDispute(zxid) => self.disk.persist(Durable::Dispute(zxid)),
             DiskCommand::ConfirmCopy => self.disk.persist(Durable::CopyConfirmed),
             DiskCommand::BeginRepair(reason) => {
                 env.observed.repair_begun(self.id, reason.cause);

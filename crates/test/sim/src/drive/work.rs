@@ -269,6 +269,9 @@ impl Drive {
                     record.note(Durable::CopyConfirmed)
                 }
                 What::DiskCommand(StorageCommand::MarkOpposed) => record.note(Durable::Opposed),
+                What::DiskCommand(StorageCommand::Dispute(zxid)) => {
+                    record.note(Durable::Dispute(zxid))
+                }
                 What::DiskCommand(StorageCommand::BeginRepair(why)) => {
                     record.note(Durable::RepairBegun(why))
                 }

@@ -28,16 +28,19 @@ pub(crate) enum Gray {
     PacketLoss,
     /// Nothing passes its quorum port. Its election port is open.
     BlockedPort,
+    /// A firewall drops the quorum connections that it opens.
+    ShutIn,
 }
 
 impl Gray {
-    pub(crate) const ALL: [(&str, Gray); 6] = [
+    pub(crate) const ALL: [(&str, Gray); 7] = [
         ("slow-disk", Gray::SlowDisk),
         ("hung-disk", Gray::HungDisk),
         ("starved", Gray::Starved),
         ("small-mtu", Gray::SmallMtu),
         ("packet-loss", Gray::PacketLoss),
         ("blocked-port", Gray::BlockedPort),
+        ("shut-in", Gray::ShutIn),
     ];
 }
 

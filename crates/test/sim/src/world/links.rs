@@ -347,7 +347,7 @@ impl World {
         if learner.role != role || !waits {
             return;
         }
-        if self.has_gray(leader, Gray::BlockedPort) {
+        if self.has_gray(leader, Gray::BlockedPort) || self.has_gray(from, Gray::ShutIn) {
             // A firewall that drops packets refuses nothing.
             return self.schedule(ATTEMPT_PAUSE_MS, Event::Connect { from, role, leader, attempt });
         }

@@ -153,7 +153,7 @@ pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
         || predates_restore(other, own)
 }
 
-/// Whether a quorum waits for `leader` in vain, so that it can elect a successor. Reports count for
+/// Whether a quorum waits for `leader` in vain, and can elect a successor. Reports count for
 /// `max_age_ms`. A server that `was_cut_off` itself counts only voters that have left the leader: the
 /// others may wait for a link that is about to come back.
 pub(super) fn is_deserted(
@@ -166,13 +166,15 @@ pub(super) fn is_deserted(
         // A voter that has found nobody better votes for that leader again.
         let votes_for_it = report.state == ServerState::Looking
             && report.vote.is_some_and(|(candidate, _)| candidate == leader);
-        report.health().waits_for == Some(leader) && !votes_for_it
+        // A server with clients stays, unless the voter is known to be able to join a successor.
+        let is_credible = !report.health().is_unproven || !voters.own.health().serves;
+        report.health().waits_for == Some(leader) && !votes_for_it && is_credible
     };
-    // Such a voter may also be about to join, so it counts only for a server that waits itself. One that
-    // is refused looks between its attempts, and would join no successor either.
+    // A voter that looks for a leader or has another may also be about to join, so it counts only for a
+    // server that waits itself. An unproven one may only be between two attempts.
     let is_elsewhere = |report: &Report| {
         report.integrity().may_vote()
-            && !report.health().is_refused
+            && !report.health().is_unproven
             && (report.state == ServerState::Looking
                 || report.vote.is_some_and(|(followed, _)| followed != leader))
     };

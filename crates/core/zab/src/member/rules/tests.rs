@@ -399,11 +399,19 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
         let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false));
         assert_eq!(found, can_elect, "{kind:?}");
     }
-    let mut refused = voter(ServerState::Looking, false, 0).unwrap();
-    refused.status.as_mut().unwrap().health =
-        Some(Health { is_refused: true, ..Health::default() });
-    let all = [voter(ServerState::Following, true, 0), Some(refused), None];
-    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false)));
+    for [serves, complains] in [[false, false], [false, true], [true, false], [true, true]] {
+        let mut all = [
+            voter(ServerState::Following, true, 0),
+            voter(ServerState::Looking, complains, 0),
+            None,
+        ];
+        let [own, other] = all.get_disjoint_mut([0, 1]).unwrap().map(|report| {
+            report.as_mut().unwrap().status.as_mut().unwrap().health.as_mut().unwrap()
+        });
+        (own.serves, other.is_unproven) = (serves, true);
+        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false));
+        assert_eq!(found, complains && !serves, "{serves} {complains}");
+    }
     let mut complaining = voter(ServerState::Looking, true, 0).unwrap();
     complaining.status.as_mut().unwrap().ensemble =
         Some(EnsembleId { value: 3, is_confirmed: true });
