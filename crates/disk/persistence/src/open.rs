@@ -224,7 +224,7 @@ impl Files {
         let (accepted, current) = (epoch(epochs.accepted), epoch(epochs.current));
         let position = Position { accepted, current, last, committed };
         let State { copy_of, was_opposed, is_disputed, .. } = store.state();
-        // The file has no room for the zxid, and the end of the history is no earlier.
+        // Only a flag is stored. Agreement at the end of the history also covers the disputed zxid.
         let disputed_at = is_disputed.then_some(last);
         let ensemble = store.written.and_then(ensemble);
         Ok(Recovered { position, integrity, ensemble, copy_of, was_opposed, disputed_at })

@@ -147,6 +147,7 @@ schedules! {
     gray_blocked_port
     gray_deserted_leader
     gray_detection_off
+    gray_failed_election
     gray_frozen_follower
     gray_healed_links
     gray_hung_leader

@@ -4,7 +4,9 @@
 //! Synchronization answers the requests that were committed, and the others are submitted again.
 //!
 //! Clients are kept only while a new leader is likely: for one heartbeat timeout, for a third of that
-//! if no quorum answers, and not at all if this server's own disk was stuck when its role ended.
+//! if no quorum answers, and not at all if this server's own disk was stuck when its role ended. A server
+//! that has given up its role early keeps them for as long as it would have in that role, so an election
+//! that fails costs no connection.
 //!
 //! Invariant: no pause lasts beyond `syncLimit` after the last contact with the leader, when Java
 //! would give up a silent leader.
@@ -309,7 +311,8 @@ impl KeptClients {
 
     fn new_pause(&self, ended: EndedRole, is_transfer: bool, now_ms: i64) -> Pause {
         let contact_ms = if is_transfer { now_ms } else { ended.contact_ms };
-        let leader_due_ms = now_ms.saturating_add(self.leader_wait_ms);
+        let wait_ms = if ended.is_early { self.sync_ms } else { self.leader_wait_ms };
+        let leader_due_ms = now_ms.saturating_add(wait_ms);
         let quorum_due_ms = now_ms + self.leader_wait_ms / QUORUM_WAIT_DIVISOR;
         Pause {
             epoch: ended.epoch,

@@ -42,8 +42,9 @@ impl Wait {
 }
 
 impl Learner {
-    /// Whether the leader has made no progress for too long. A short `initLimit` ends each attempt to
-    /// join early. A follower then complains for over half of it, so that the complaints of two overlap.
+    /// Whether the leader has made no progress for too long. Where a short `initLimit` ends each attempt
+    /// to join, a follower begins to complain after a third of it. So it complains for most of each
+    /// attempt, and the complaints of two followers overlap.
     pub(crate) fn has_waited_in_vain(&self) -> bool {
         let patience_ms = self.limits.patience_ms();
         let limit_ms =

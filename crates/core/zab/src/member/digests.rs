@@ -116,8 +116,8 @@ impl Member {
         }
         self.confirm_new_tree(comparison);
         self.advance_dispute(now_ms, comparison);
-        let is_disputed = self.is_disputed();
         self.record_dispute(agreed);
+        let is_disputed = self.is_disputed() || self.recovered.disputed_at.is_some();
         if let Role::Leading(leader) = &mut self.role {
             leader.set_disputed(is_disputed);
         }

@@ -34,8 +34,8 @@ pub(super) struct HealthMonitor {
     shared_pauses_until_ms: i64,
     /// The leader for which this server waits in vain, or did until its last role ended.
     waits_for: Option<ServerId>,
-    /// The leader of the last role, which may be this server, until that role has shown that this server
-    /// can take part in one. See [`Health::is_unproven`].
+    /// While this server is [unproven](Health::is_unproven): the leader that it last tried to join, or
+    /// its own id if it last tried to lead.
     unproven_under: Option<ServerId>,
     /// Since when this server asks the other voters whether its role should end.
     asking_since_ms: Option<i64>,
@@ -268,6 +268,7 @@ impl Member {
         if let Some((learner, leader)) = self.learner() {
             let waits = learner.out_of_contact_since_ms().is_some()
                 || (learner.has_waited_in_vain() && !is_held_down);
+            // The way to that leader works, and the next step is the leader's.
             if waits && learner.was_accepted() {
                 self.health.unproven_under = None;
             }
@@ -289,6 +290,7 @@ impl Member {
             self.give_way(now_ms, Sickness::Deserted);
             if self.leader().is_some() {
                 self.stop_leading(now_ms, leader::Ended::Deserted);
+                self.ended_role.is_early = true;
             }
         }
         let Some((learner, leader)) = self.learner() else { return };
@@ -305,6 +307,7 @@ impl Member {
                 learner::Ended::LeaderStalled
             };
             self.stop_following(now_ms, why);
+            self.ended_role.is_early = true;
         }
     }
 

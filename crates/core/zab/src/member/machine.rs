@@ -53,7 +53,7 @@ pub struct Member {
     pub(super) without_id: BTreeSet<ServerId>,
     pub(super) election: Election,
     pub(super) role: Role,
-    ended_role: EndedRole,
+    pub(super) ended_role: EndedRole,
     /// When the present role or search began.
     pub(super) role_began_ms: i64,
     /// The state of the disk. The end of the history in it is updated only between two roles.
@@ -637,6 +637,7 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
+                is_early: false,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
@@ -644,6 +645,7 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: leader_lag_ms,
                 logs_session_moves: self.settings.limits.keeps_clients,
+                is_early: false,
             },
         };
         if self.ended_role.disk_lag_ms > self.settings.limits.patience_ms() {

@@ -146,9 +146,9 @@ pub struct Health {
     pub has_pauses: bool,
     /// Whether the sender has an established leader, or is one.
     pub serves: bool,
-    /// Whether the sender's last attempt to join or to lead may have failed by its own fault, such as a
-    /// firewall, a wrong password or a full disk. It is true from the start of an attempt until the sender
-    /// serves, or until a leader has accepted it and then keeps it waiting.
+    /// True from the start of an attempt to join or to lead until the sender serves, or until a leader
+    /// has accepted it and then keeps it waiting. Meanwhile a failure may be the sender's own fault, such
+    /// as a firewall, a wrong password or a full disk. False before its first attempt.
     pub is_unproven: bool,
 }
 

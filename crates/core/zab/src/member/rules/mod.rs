@@ -166,7 +166,7 @@ pub(super) fn is_deserted(
         // A voter that has found nobody better votes for that leader again.
         let votes_for_it = report.state == ServerState::Looking
             && report.vote.is_some_and(|(candidate, _)| candidate == leader);
-        // A server with clients stays, unless the voter is known to be able to join a successor.
+        // An unproven voter might not reach a successor either, so a server that serves does not risk it.
         let is_credible = !report.health().is_unproven || !voters.own.health().serves;
         report.health().waits_for == Some(leader) && !votes_for_it && is_credible
     };
@@ -198,7 +198,7 @@ pub(super) fn wait_reason(voters: &Voters<'_>, search: Search) -> Option<Notice>
     let waiting = |abstaining| {
         Some(Notice::Waiting { absent: voters.absent(), abstaining, foreign: foreign(voters) })
     };
-    let others = || voters.others().filter(|(_, other)| is_foreign(other, own));
+    let others = || voters.others().filter(|(_, other)| conflict(other, own));
     // A server that has never had a node gives way once all voters are present.
     let depends_on_absent = |(_, other): (_, &Report)| {
         other.state == ServerState::Looking && other.has_data() != own.has_data()

@@ -235,6 +235,19 @@ fn data_and_a_server_that_has_never_had_a_node_name_the_voter_that_they_wait_for
 }
 
 #[test]
+fn both_sides_of_a_conflict_know_why_they_wait() {
+    let restored = report(ServerId(2), Kind::Restored);
+    let mut without_id = report(ServerId(1), Kind::Sure(1)).unwrap();
+    without_id.status.as_mut().unwrap().ensemble = None;
+    for all in
+        [[Some(without_id.clone()), restored.clone(), None], [restored, Some(without_id), None]]
+    {
+        let reason = with_reports(all, |voters| wait_reason(voters, search(true)));
+        assert!(matches!(reason, Some(Notice::StaysOut { .. })), "{reason:?}");
+    }
+}
+
+#[test]
 fn restored_data_never_stands_against_a_java_voter_with_data() {
     for_each_table(|kinds, voters| {
         if kinds[0] == Kind::Restored && kinds.contains(&Kind::Java(2)) {
