@@ -97,8 +97,8 @@ pub(super) fn read_only(evidence: &Evidence) -> Vec<Problem> {
 pub(super) fn digest(evidence: &Evidence) -> Vec<Problem> {
     each(evidence, |server| {
         let count = server.metric("digest_mismatches_count").filter(|count| *count > 0.0)?;
-        // The counter stays as it is after a repair.
-        if server.metric("data_repairs").is_some_and(|repairs| repairs > 0.0) {
+        // The counter stays as it is when a repair or a snapshot replaces the tree. Java has only the counter.
+        if server.metric("data_differs") == Some(0.0) {
             return None;
         }
         let what =

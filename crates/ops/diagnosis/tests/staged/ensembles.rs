@@ -331,3 +331,13 @@ fn members_that_differ_or_are_not_healthy_are_named() {
     );
     assert_eq!(what("member-unhealthy"), "its disk hangs");
 }
+
+#[test]
+fn a_tree_that_matches_again_raises_no_digest_alarm() {
+    for differs in [0, 1] {
+        let metrics = format!("digest_mismatches_count=3 data_differs={differs}");
+        let report = Report::new(&with_metrics(&Site::new(), &metrics));
+        let has_alarm = report.findings.iter().any(|finding| finding.check == "digest-alarm");
+        assert_eq!(has_alarm, differs == 1, "{report}");
+    }
+}

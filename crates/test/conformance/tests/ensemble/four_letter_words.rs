@@ -44,6 +44,7 @@ const ADDITIONS: &[&str] = &[
     "zk_data_repairs",
     "zk_non_ascii_path_count",
     "zk_data_needs_repair",
+    "zk_data_differs",
     "zk_clickhouse_",
     "zk_connections_kept_",
     "zk_connections_not_kept_",

@@ -77,6 +77,7 @@ fn read_member(server: &ServerHandle, readings: &mut Readings) {
     put("settings_checksum", server.settings_checksum().into());
     put("data_repairs", server.stats().data_repairs.load(Relaxed) as i64);
     put("data_needs_repair", i64::from(!member.is_trusted));
+    put("data_differs", i64::from(server.tree().digest_differs()));
     put("is_starved", i64::from(member.is_starved));
     let Some(learners) = member.learners else { return };
     let count = |is_counted: &dyn Fn(&LearnerView) -> bool| {
