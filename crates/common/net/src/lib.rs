@@ -47,6 +47,6 @@ pub use scope::lookup;
 pub use srvr::{Srvr, names_oxkeeper};
 #[cfg(feature = "tls")]
 pub use tls::{
-    Decrypted, RECORD_MAX_BYTES, ask_word_tls, ask_word_with, decrypt_tls, flush_tls,
+    Decrypted, RECORD_MAX_BYTES, TlsWriter, ask_word_tls, ask_word_with, decrypt_tls, flush_tls,
     handshake_failure, log_refused_handshake,
 };

@@ -1,8 +1,8 @@
 //! TLS between a non-blocking socket and a connection's buffers.
 
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind, IoSlice, Read, Write};
 
-use rustls::{ConnectionCommon, SideData, Writer};
+use rustls::{ConnectionCommon, SideData};
 
 use crate::outbound::{Flushed, Outbound};
 
@@ -53,11 +53,32 @@ pub fn decrypt_tls<Data: SideData>(
 pub fn flush_tls<Data: SideData>(
     session: &mut ConnectionCommon<Data>,
     out: &mut Outbound,
-    mut socket: impl Write,
+    socket: impl Write,
 ) -> io::Result<Flushed> {
-    loop {
-        while session.wants_write() {
-            match session.write_tls(&mut socket) {
+    let mut writer = TlsWriter { session, socket };
+    match out.flush(&mut writer)? {
+        Flushed::All => writer.send_records(),
+        Flushed::Blocked => Ok(Flushed::Blocked),
+    }
+}
+
+/// Encrypts what is written to it, for a non-blocking socket. The last records may stay in the session
+/// until [`TlsWriter::send_records`].
+pub struct TlsWriter<'a, Data, W> {
+    /// Holds the records that the socket has not accepted yet.
+    pub session: &'a mut ConnectionCommon<Data>,
+    /// Where the records go.
+    pub socket: W,
+}
+
+impl<Data: SideData, W: Write> TlsWriter<'_, Data, W> {
+    /// Sends as many of the session's records as the socket accepts.
+    ///
+    /// # Errors
+    /// As [`Outbound::flush`].
+    pub fn send_records(&mut self) -> io::Result<Flushed> {
+        while self.session.wants_write() {
+            match self.session.write_tls(&mut self.socket) {
                 Ok(0) => return Err(ErrorKind::WriteZero.into()),
                 Ok(_) => {}
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
@@ -67,20 +88,21 @@ pub fn flush_tls<Data: SideData>(
                 Err(error) => return Err(error),
             }
         }
-        if out.is_empty() {
-            return Ok(Flushed::All);
-        }
-        // What rustls does not accept now fits once its buffer has been written.
-        out.flush(PlaintextWriter(session.writer()))?;
+        Ok(Flushed::All)
     }
 }
 
-/// Turns rustls's `Ok(0)` for a full buffer into `WouldBlock`.
-struct PlaintextWriter<'a>(Writer<'a>);
-
-impl Write for PlaintextWriter<'_> {
+impl<Data: SideData, W: Write> Write for TlsWriter<'_, Data, W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        match self.0.write(bytes)? {
+        self.write_vectored(&[IoSlice::new(bytes)])
+    }
+
+    fn write_vectored(&mut self, slices: &[IoSlice<'_>]) -> io::Result<usize> {
+        if self.send_records()? == Flushed::Blocked {
+            return Err(ErrorKind::WouldBlock.into());
+        }
+        match self.session.writer().write_vectored(slices)? {
+            // The session's buffer is full, which only happens before the handshake has finished.
             0 => Err(ErrorKind::WouldBlock.into()),
             count => Ok(count),
         }

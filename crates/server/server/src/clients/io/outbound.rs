@@ -83,9 +83,12 @@ impl IoThread<'_> {
         // A refill may end with a frame that goes a little beyond the turn.
         let limit = turn_bytes + TURN_BYTES / 8;
         let mut socket = LimitedWriter { socket: &conn.socket, left: limit };
-        let direct = conn.tls.is_none().then(|| conn.out.write_shared(turn_bytes, &mut socket));
+        let direct = match &mut conn.tls {
+            None => conn.out.write_shared(turn_bytes, &mut socket),
+            Some(tls) => tls.write_shared(&mut conn.out, turn_bytes, &mut socket),
+        };
         let mut has_withheld = false;
-        let flushed = direct.flatten().unwrap_or_else(|| {
+        let flushed = direct.unwrap_or_else(|| {
             has_withheld = conn.out.refill(turn_bytes, &self.shared.rules, |bytes| {
                 conn.stats.sent += 1;
                 self.handler.local_stats.event(bytes);

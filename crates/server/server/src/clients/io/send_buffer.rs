@@ -54,7 +54,7 @@ impl SendBuffer {
 
     /// Writes up to `max_bytes` of a large reply without copying it into `ready`. `None` if something
     /// else comes first.
-    pub(super) fn write_shared(
+    pub(in crate::clients) fn write_shared(
         &mut self,
         max_bytes: usize,
         socket: &mut impl Write,

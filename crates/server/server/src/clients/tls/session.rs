@@ -4,11 +4,12 @@ use std::io;
 use std::sync::Arc;
 
 use mio::net::TcpStream;
-use net::{Flushed, Outbound};
+use net::{Flushed, Outbound, TlsWriter};
 use tls::rustls::pki_types::CertificateDer;
 use tls::rustls::{ServerConfig, ServerConnection};
 
 use super::config::{ClientTls, ListenerKind};
+use crate::clients::io::send_buffer::SendBuffer;
 
 /// The TLS side of a connection.
 #[derive(Debug)]
@@ -87,6 +88,20 @@ impl TlsSession {
             Some(session) => net::flush_tls(session, out, socket),
             None => Ok(Flushed::All),
         }
+    }
+
+    /// As [`SendBuffer::write_shared`], through TLS.
+    pub(in crate::clients) fn write_shared(
+        &mut self,
+        out: &mut SendBuffer,
+        max_bytes: usize,
+        socket: impl io::Write,
+    ) -> Option<io::Result<Flushed>> {
+        let mut writer = TlsWriter { session: self.session()?, socket };
+        Some(match out.write_shared(max_bytes, &mut writer)? {
+            Ok(Flushed::All) => writer.send_records(),
+            other => other,
+        })
     }
 
     /// Sends close_notify, ignoring errors.
