@@ -69,6 +69,9 @@ impl ImportJob<'_> {
             let count = counted(extras.len(), "node");
             effects
                 .push(format!("this DELETES {count} that the file lacks, such as {}", first.path));
+            effects.extend(
+                ops::subtree::deletion_limit(self.server.client, &self.server.port.servers).await?,
+            );
         }
         if self.root == "/" {
             effects.insert(0, "this import can change every node below /".to_owned());

@@ -10,7 +10,7 @@ use command_line::{
 };
 use ops::reports::incidents::now_ms;
 use ops::subtree::path::{OWN_NODES, is_within};
-use ops::subtree::{Deletion, Filter, Removable, Seen, WildMatch, are_guards_known, stat_json};
+use ops::subtree::{Deletion, Filter, Removable, Seen, WildMatch, deletion_limit, stat_json};
 use ops::{counted, shell_word};
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
@@ -155,12 +155,10 @@ impl Args {
             let count = counted(blocked, "node");
             output.note(&format!("keeping {count} with a descendant that stays"));
         }
-        if !plan.is_empty() && !are_guards_known(client).await? {
-            output.note(&format!(
-                "the leader of {} checks only the versions, so no other client may delete one of \
-                 these nodes and create it again during the run",
-                port.servers
-            ));
+        if !plan.is_empty()
+            && let Some(limit) = deletion_limit(client, &port.servers).await?
+        {
+            output.note(&limit);
         }
         self.show_plan(&plan, &port.servers, output).await?;
         if self.dry_run {
@@ -187,7 +185,7 @@ impl Args {
                 &format!(". {deleted} of {total} nodes are deleted. To undo that: {undo}");
             return Err(failure);
         }
-        let undo = Some(undo).filter(|_| deleted > 0);
+        let undo = (deleted > 0).then_some(undo);
         let mut text = format!("Deleted {}", counted(deleted, "node"));
         if spared > 0 {
             text += &format!(", and spared {spared} that other clients have changed meanwhile");

@@ -178,6 +178,15 @@ impl Deletion {
     }
 }
 
+/// What [`Deletion::delete_unchanged`] cannot notice on `servers`, for the plan that a user agrees to.
+pub async fn deletion_limit(client: &Client, servers: &str) -> Result<Option<String>, Error> {
+    let limit = format!(
+        "the leader of {servers} checks only the versions, so no other client may delete one of these \
+         nodes and create it again during the run"
+    );
+    Ok((!are_guards_known(client).await?).then_some(limit))
+}
+
 /// Whether another client's write has made a delete fail.
 fn is_race(error: &Error) -> bool {
     matches!(error.code(), ErrorCode::NoNode | ErrorCode::NotEmpty | ErrorCode::BadVersion)

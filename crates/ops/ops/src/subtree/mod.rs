@@ -29,7 +29,7 @@ pub use acl::{
     parse_acl, parse_typed_acl, permission, permissions,
 };
 pub use acl_change::AclChange;
-pub use deletion::{Deletion, PART_BYTES};
+pub use deletion::{Deletion, PART_BYTES, deletion_limit};
 pub use drawing::Drawing;
 pub use export::Export;
 pub use filter::Filter;
