@@ -7,9 +7,10 @@ use std::time::{Duration, Instant};
 use config::{Member, SystemProperties};
 
 use super::client_tls::ClientTls;
-use super::{
-    ConfigFile, Evidence, Installation, Purpose, Server, ServerProcess, connect, here, query,
-};
+use super::gather::here;
+use super::parallel::Job;
+use super::probes::{Fact, connect, ports_of, query};
+use super::{ConfigFile, Evidence, Installation, Purpose, Server, ServerProcess};
 
 const TIMEOUT: Duration = Duration::from_secs(1);
 /// For a round of jobs: a lookup, a connection and an answer.
@@ -74,7 +75,7 @@ impl Evidence {
         let mut jobs = Vec::new();
         for member in &members {
             for address in &member.addresses {
-                for (port, purpose) in super::ports_of(address) {
+                for (port, purpose) in ports_of(address) {
                     if evidence.is_worth_probing(member, purpose) {
                         jobs.push(connect(member.id, &address.host, port, purpose, TIMEOUT));
                     }
@@ -86,7 +87,7 @@ impl Evidence {
         Ok(evidence)
     }
 
-    fn round(&mut self, jobs: Vec<super::Job<super::Fact>>) {
+    fn round(&mut self, jobs: Vec<Job<Fact>>) {
         self.run_jobs(jobs, Instant::now() + ROUND_TIME);
     }
 
