@@ -44,6 +44,7 @@ use command_line::{Failure, Outcome, Output, exit_code};
 
 pub use member::recover::{RecoverArgs, RunRecover};
 pub use process::run_supervisor_if_requested;
+pub use table::table;
 
 /// A command with its arguments.
 #[derive(Debug, Subcommand)]

@@ -3,7 +3,7 @@
 use command_line::escape_controls;
 
 /// Each row has one cell for each title.
-pub(crate) fn table(titles: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String {
+pub fn table(titles: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String {
     let mut all = vec![Vec::from_iter(titles.iter().map(|title| (*title).to_owned()))];
     all.extend(rows.into_iter().map(|row| row.iter().map(|cell| escape_controls(cell)).collect()));
     let width =

@@ -5,8 +5,7 @@ use proto::{ServerId, Zxid};
 use serde_json::{Value, json};
 use server::recover::{Plan, Source, Survey, Survivor};
 
-const COLUMNS: [(&str, usize); 6] =
-    [("id", 4), ("role", 12), ("epoch", 10), ("zxid", 18), ("digest", 16), ("data", 0)];
+const COLUMNS: [&str; 6] = ["id", "role", "epoch", "zxid", "digest", "data"];
 
 fn survivor<'a>(survey: &'a Survey<'_>, id: ServerId) -> Option<&'a Survivor> {
     survey.survivors.iter().find(|survivor| survivor.id == id)
@@ -36,18 +35,21 @@ pub(super) fn servers_json(config: &Config, survey: &Survey<'_>) -> Vec<Value> {
 }
 
 pub(super) fn servers(config: &Config, survey: &Survey<'_>) -> String {
-    let header = COLUMNS.map(|(name, width)| format!("{:width$}", name.to_uppercase()));
-    let mut lines = vec![header.join(" ")];
-    for row in servers_json(config, survey) {
-        let cells = COLUMNS.map(|(name, width)| match &row[name] {
-            Value::Null => format!("{:width$}", "-"),
-            Value::String(text) => format!("{text:width$}"),
-            number => format!("{:width$}", number.to_string()),
+    let cells = |row: Value| {
+        let mut cells = COLUMNS.map(|name| match &row[name] {
+            Value::Null => "-".to_owned(),
+            Value::String(text) => text.clone(),
+            number => number.to_string(),
         });
-        let mark = if row["id"] == survey.me.0 { " (this server)" } else { "" };
-        lines.push(cells.join(" ") + mark);
-    }
-    lines.join("\n") + "\n\n"
+        if row["id"] == survey.me.0 {
+            let [.., data] = &mut cells;
+            *data += " (this server)";
+        }
+        cells.into()
+    };
+    let titles = COLUMNS.map(str::to_uppercase);
+    let rows = servers_json(config, survey).into_iter().map(cells);
+    commands::table(&titles.each_ref().map(String::as_str), rows) + "\n\n"
 }
 
 pub(super) fn plan(config: &Config, survey: &Survey<'_>, plan: &Plan) -> Vec<String> {
