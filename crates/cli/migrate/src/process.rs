@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use config::{JavaCommand, is_main_class};
+use procfs_core::process::Stat;
+use procfs_core::{FromRead as _, Uptime};
 use rustix::fs::RawMode;
 
 use crate::launch::{Launch, User};
@@ -42,7 +44,7 @@ pub(crate) struct Process {
     /// Java may have it from an argument file. `None` if that file has lost the main class.
     last_argument: Option<OsString>,
     /// Tells it from a later process with the same pid.
-    started: String,
+    started: u64,
 }
 
 impl Process {
@@ -74,7 +76,7 @@ impl Process {
             }
             _ => return None,
         };
-        let started = stat(pid)?.get(19)?.clone();
+        let started = stat(pid)?.starttime;
         let process = Process { pid, kind, arguments, last_argument, started };
         let is_server = process.last_argument.is_some()
             || process.open_files().iter().any(|file| is_server_jar(file));
@@ -91,7 +93,7 @@ impl Process {
     pub fn is_running(&self) -> bool {
         let has_threads = || fs::read_dir(self.file("task")).is_ok_and(|tasks| tasks.count() > 1);
         stat(self.pid).is_some_and(|stat| {
-            stat.get(19) == Some(&self.started) && (stat[0] != "Z" || has_threads())
+            stat.starttime == self.started && (stat.state != 'Z' || has_threads())
         })
     }
 
@@ -125,9 +127,8 @@ impl Process {
 
     /// How long it has run at least.
     pub fn age(&self) -> Option<Duration> {
-        let uptime = fs::read_to_string("/proc/uptime").ok()?;
-        let uptime: f64 = uptime.split(' ').next()?.parse().ok()?;
-        let started = self.started.parse::<f64>().ok()? / TICKS_PER_SECOND;
+        let uptime = Uptime::from_file("/proc/uptime").ok()?.uptime;
+        let started = self.started as f64 / TICKS_PER_SECOND;
         Duration::try_from_secs_f64(uptime - started - 1.0).ok()
     }
 
@@ -141,7 +142,7 @@ impl Process {
 
     /// Its pid and name.
     fn parent(&self) -> Option<(String, String)> {
-        let pid = stat(self.pid)?.get(1)?.clone();
+        let pid = stat(self.pid)?.ppid.to_string();
         let name = fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
         Some((pid, name.trim().to_owned()))
     }
@@ -200,10 +201,8 @@ impl Process {
     }
 }
 
-/// The fields after the name of the program.
-fn stat(pid: u32) -> Option<Vec<String>> {
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    Some(text.rsplit_once(") ")?.1.split(' ').map(str::to_owned).collect())
+fn stat(pid: u32) -> Option<Stat> {
+    Stat::from_file(format!("/proc/{pid}/stat")).ok()
 }
 
 pub(crate) fn is_server_jar(path: &Path) -> bool {

@@ -6,6 +6,8 @@ use std::fs;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getpid};
+use procfs_core::FromRead as _;
+use procfs_core::process::Stat;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Process {
@@ -30,9 +32,11 @@ pub(super) fn list(except: &[Pid]) -> Vec<Process> {
     let mut children: HashMap<Pid, Vec<Process>> = HashMap::new();
     for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
         let Some(id) = entry.file_name().to_str().and_then(pid) else { continue };
-        let stat = fs::read(entry.path().join("stat")).unwrap_or_default();
-        if let Some((parent, process)) = parse(id, &stat).filter(|_| !except.contains(&id)) {
-            children.entry(parent).or_default().push(process);
+        let Ok(stat) = Stat::from_file(entry.path().join("stat")) else { continue };
+        if !except.contains(&id) {
+            let group = Pid::from_raw(stat.pgrp);
+            let process = Process { id, group, is_zombie: stat.state == 'Z' };
+            children.entry(Pid::from_raw(stat.ppid)).or_default().push(process);
         }
     }
     let mut found = children.remove(&getpid()).unwrap_or_default();
@@ -71,27 +75,6 @@ pub(super) fn may_have_group(found: &[Process], group: Pid) -> bool {
     found.is_empty() || found.iter().any(|process| process.group == group)
 }
 
-/// The parent and the process that `/proc/ID/stat` describes. Its name may contain any byte.
-fn parse(id: Pid, stat: &[u8]) -> Option<(Pid, Process)> {
-    let after_name = stat.rsplit(|byte| *byte == b')').next()?;
-    let mut fields = str::from_utf8(after_name).ok()?.split_ascii_whitespace();
-    let state = fields.next()?;
-    let parent = pid(fields.next()?)?;
-    let group = pid(fields.next()?)?;
-    Some((parent, Process { id, group, is_zombie: state == "Z" }))
-}
-
 fn pid(text: &str) -> Option<Pid> {
     text.parse().ok().map(Pid::from_raw)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_name_cannot_pose_as_the_fields_behind_it() {
-        let (parent, process) = parse(Pid::from_raw(9), b"9 (a) Z 1 1 \xff) S 7 8 0").unwrap();
-        assert_eq!((parent.as_raw(), process.group.as_raw(), process.is_zombie), (7, 8, false));
-    }
 }

@@ -208,16 +208,5 @@ pub(crate) fn path_in_process(pid: u32, path: &Path) -> PathBuf {
 
 /// Whether a process listens on a TCP port; `None` if that is hidden from this user.
 pub(crate) fn listens_on(pid: u32, port: u16) -> Option<bool> {
-    const LISTEN: &str = "0A";
-    let files = fs::read_dir(format!("/proc/{pid}/fd")).ok()?.flatten();
-    let open: Vec<PathBuf> = files.filter_map(|file| fs::read_link(file.path()).ok()).collect();
-    let table = |name| fs::read_to_string(format!("/proc/{pid}/net/{name}")).unwrap_or_default();
-    let suffix = format!(":{port:04X}");
-    let is_its_listener = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
-        [_, local, _, LISTEN, _, _, _, _, _, inode, ..] => {
-            local.ends_with(&suffix) && open.contains(&format!("socket:[{inode}]").into())
-        }
-        _ => false,
-    };
-    Some((table("tcp") + &table("tcp6")).lines().any(is_its_listener))
+    fs::read_dir(format!("/proc/{pid}/fd")).ok().map(|_| net::listens(pid, port))
 }

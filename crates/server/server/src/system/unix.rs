@@ -6,6 +6,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use config::cgroup;
+use procfs_core::process::Stat;
+use procfs_core::{FromRead as _, Uptime};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustix::system::uname;
 
@@ -83,7 +85,8 @@ pub(crate) fn memory() -> Memory {
 /// The most memory that this process may use: that of the machine, of its control group, or its
 /// resource limits. `None` where none of them is known.
 pub(crate) fn memory_max_bytes() -> Option<u64> {
-    let machine = Some(memory().machine_kib << 10).filter(|bytes| *bytes > 0);
+    let machine_kib = memory().machine_kib;
+    let machine = (machine_kib > 0).then_some(machine_kib << 10);
     // The limits of address space and data also count thread stacks and what the allocator has only
     // reserved.
     let mapped = [Resource::As, Resource::Data]
@@ -93,23 +96,19 @@ pub(crate) fn memory_max_bytes() -> Option<u64> {
 
 /// The resource usage of this process; `None` where there is no `/proc`.
 pub(crate) fn usage() -> Option<Usage> {
-    let stat = fs::read_to_string("/proc/self/stat").ok()?;
-    // The command name in parentheses may contain anything; field 3 follows it.
-    let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
-    let field = |number: usize| fields.get(number - 3)?.parse::<f64>().ok();
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let uptime = fs::read_to_string("/proc/uptime").ok()?;
-    let uptime_s: f64 = uptime.split_whitespace().next()?.parse().ok()?;
-    let age_s = uptime_s - field(22)? / TICKS_PER_SECOND;
+    let stat = Stat::from_file("/proc/self/stat").ok()?;
+    let uptime_s = Uptime::from_file("/proc/uptime").ok()?.uptime;
+    let age_s = uptime_s - stat.starttime as f64 / TICKS_PER_SECOND;
     Some(Usage {
-        cpu_s: (field(14)? + field(15)?) / TICKS_PER_SECOND,
+        cpu_s: (stat.utime + stat.stime) as f64 / TICKS_PER_SECOND,
         started_s: (wall_ms() as f64 / 1000.0 - age_s).round(),
-        virtual_bytes: kib_field(&status, "VmSize:") as f64 * 1024.0,
-        resident_bytes: kib_field(&status, "VmRSS:") as f64 * 1024.0,
+        virtual_bytes: stat.vsize as f64,
+        resident_bytes: stat.rss as f64 * rustix::param::page_size() as f64,
     })
 }
 
-/// A line `name   123 kB` of a file in `/proc`; 0 without it.
+/// A line `name   123 kB` of a file in `/proc`; 0 without it. The parsers of `procfs_core` fail if any
+/// other line is missing, and the default memory limit must not depend on that.
 fn kib_field(text: &str, name: &str) -> u64 {
     let line = text.lines().find_map(|line| line.strip_prefix(name));
     line.and_then(|line| line.split_whitespace().next()?.parse().ok()).unwrap_or(0)
