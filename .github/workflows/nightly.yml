@@ -31,15 +31,14 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - run: cargo xtask release --again --only build
+      - run: cargo xtask release --only build
       - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: program
           path: |
-            target/gate/oxkeeper
-            docs/development/test-results.json
-            target/gate/build.log
+            target/gate/*/oxkeeper*
+            target/gate/*/build.*
           overwrite: true
           retention-days: 14
 
@@ -52,7 +51,7 @@ jobs:
         prefix: [long-, faults-, fuzz-, dist-, bench-]
         include:
           - command: release
-            prefix: long-,suite-,faults-,simulator,dist-
+            prefix: long-,suite-,faults-,simulator,model,dist-
     timeout-minutes: 355
     runs-on: ubuntu-24.04
     # The peers are Debian 12 packages, and the tests create namespaces as root.
@@ -69,8 +68,9 @@ jobs:
       - uses: actions/download-artifact@v7
         with:
           name: program
+          path: target/gate
       # Artifacts lose their file modes.
-      - run: chmod +x target/gate/oxkeeper
+      - run: chmod +x target/gate/*/oxkeeper
       - name: Restore the fuzzers' corpus
         if: matrix.prefix == 'fuzz-'
         uses: actions/cache/restore@v5
@@ -78,7 +78,7 @@ jobs:
           path: fuzz/corpus
           key: fuzz-corpus-${{ github.run_id }}
           restore-keys: fuzz-corpus-
-      - run: cargo xtask ${{ matrix.command }} --again --only ${{ matrix.prefix }}
+      - run: cargo xtask ${{ matrix.command }} --only ${{ matrix.prefix }}
         # Leaves time to upload the logs.
         timeout-minutes: 330
       - name: Keep the fuzzers' corpus
@@ -92,8 +92,10 @@ jobs:
         with:
           name: results-${{ matrix.prefix }}
           path: |
-            target/gate/*.log
-            docs/development/test-results.*
+            target/gate/*/*.json
+            target/gate/*/*.log
+            target/gate/*/*.md
+            target/charts
             fuzz/artifacts
           overwrite: true
           retention-days: 14

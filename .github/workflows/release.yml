@@ -17,7 +17,7 @@ jobs:
     uses: ./.github/workflows/advisories.yml
 
   build:
-    timeout-minutes: 180
+    timeout-minutes: 355
     runs-on: ubuntu-24.04
     # The peers are Debian 12 packages, and the tests create namespaces as root.
     container:
@@ -37,14 +37,10 @@ jobs:
             echo "::error::Cargo.toml has version $version; tag v$version instead of $GITHUB_REF_NAME"
             exit 1
           fi
-      - name: Require that the gate has passed on this code
-        run: cargo xtask release --check
       - run: interop/setup.sh kazoo deploy cross
       - run: cargo xtask recurring --only dist-
-      - run: cargo xtask release --again --only dist-
-      # A program with another checksum outdates the other results.
-      - name: Require that the packages have the tested program
-        run: cargo xtask release --check
+      # Its last job packs the program that the others have tested.
+      - run: cargo xtask release
       - name: Collect the files that SHA256SUMS lists
         working-directory: dist
         run: |
@@ -57,10 +53,12 @@ jobs:
           if-no-files-found: error
           overwrite: true
       - uses: actions/upload-artifact@v6
-        if: failure()
+        if: always()
         with:
           name: logs
-          path: target/gate/*.log
+          path: |
+            target/gate/*/*.json
+            target/gate/*/*.log
           overwrite: true
 
   # The only job that may write runs no code of the project or of its dependencies.

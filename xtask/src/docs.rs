@@ -76,7 +76,6 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
         println!("docs: wrote {name}");
     }
-    crate::release::pages::write(&root)?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -5,9 +5,10 @@ use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
-use testkit::java::{ServerKind, ServerOptions, target_dir, workspace_root};
+use testkit::java::{ServerKind, ServerOptions, target_dir};
+use xshell::{Shell, cmd};
 
-use crate::dist::done;
+use crate::process::shell;
 use crate::test::priority;
 use crate::tidy::metadata;
 
@@ -16,8 +17,9 @@ pub fn run() -> Result<ExitCode> {
     let folder = TempDir::new().context("cannot make a temporary folder")?;
     // Always the same URL, so that Cargo keeps one clone of it.
     let repository = target_dir().join("install").join("oxkeeper.git");
-    commit_checkout(&repository)?;
-    install(&repository, folder.path())?;
+    let sh = &shell()?;
+    commit_checkout(sh, &repository)?;
+    install(sh, &repository, folder.path())?;
 
     let program = folder.path().join("bin/oxkeeper");
     let server = ServerOptions::new().program(&program).start(ServerKind::Ox)?;
@@ -44,33 +46,28 @@ pub fn create_and_read_a_node(shell: impl Fn() -> Command) -> Result<()> {
 }
 
 /// A repository of one commit: the checkout may be shallow or have uncommitted changes.
-fn commit_checkout(repository: &Path) -> Result<()> {
-    if repository.exists() {
-        std::fs::remove_dir_all(repository).context("cannot remove the last repository")?;
-    }
-    done(Command::new("git").args(["init", "--quiet", "--bare"]).arg(repository), "git init")?;
-    let git = || {
-        let mut git = Command::new("git");
-        git.arg("--git-dir").arg(repository).args(["--work-tree", "."]);
-        git.args(["-c", "user.name=xtask", "-c", "user.email=xtask@localhost"]);
-        git.current_dir(workspace_root());
-        git
-    };
-    done(git().args(["add", "--all"]), "git add")?;
-    done(git().args(["commit", "--quiet", "--message", "Snapshot"]), "git commit")
+fn commit_checkout(sh: &Shell, repository: &Path) -> Result<()> {
+    sh.remove_path(repository)?;
+    cmd!(sh, "git init --quiet --bare {repository}").run()?;
+    let git = || cmd!(sh, "git --git-dir {repository} --work-tree .");
+    let author = ["-c", "user.name=xtask", "-c", "user.email=xtask@localhost"];
+    git().args(["add", "--all"]).run()?;
+    Ok(git().args(author).args(["commit", "--quiet", "--message", "Snapshot"]).run()?)
 }
 
 /// A debug build that reuses some compiled dependencies of the tests. Only the intermediate files
 /// are shared, because running tests use the program in `target/debug`.
-fn install(repository: &Path, root: &Path) -> Result<()> {
+fn install(sh: &Shell, repository: &Path, root: &Path) -> Result<()> {
     let mut cargo = priority::idle(crate::cargo_program());
     let url = format!("file://{}", repository.display());
     cargo.args(["install", "--locked", "--git", &url, "oxkeeper", "--debug", "--root"]).arg(root);
     cargo.arg("--target-dir").arg(target_dir().join("install"));
     cargo.env("CARGO_BUILD_BUILD_DIR", target_dir()).current_dir(root);
     // Our own crates compile again, as they come from another source; unoptimized is quickest.
-    for package in metadata::read(&workspace_root())?.iter().filter(|package| package.is_ours()) {
+    for package in metadata::read(sh)?.iter().filter(|package| package.is_ours()) {
         cargo.arg("--config").arg(format!("profile.dev.package.{}.opt-level=0", package.name));
     }
-    done(&mut cargo, "cargo install")
+    let status = cargo.status().context("cannot run cargo install")?;
+    ensure!(status.success(), "cargo install ended with {status}");
+    Ok(())
 }

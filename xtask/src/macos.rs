@@ -1,11 +1,11 @@
 //! `cargo xtask check-macos`: compiles the Rust code of the program for a Mac, without linking it.
 
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 
 use anyhow::{Context, Result};
-use testkit::java::workspace_root;
 
-use crate::dist::{cross, done};
+use crate::dist::cross;
+use crate::process::{cargo, shell};
 use crate::tidy::metadata;
 
 const TARGET: &str = "aarch64-apple-darwin";
@@ -21,19 +21,18 @@ const BUILD_SCRIPT_OUTPUT: [(&str, &[&str]); 2] = [
 
 /// Fails when the code does not compile.
 pub fn run() -> Result<ExitCode> {
-    cross::add_target(TARGET)?;
-    let root = workspace_root();
-    let packages = metadata::read(&root)?;
-    let mut check = Command::new(crate::cargo_program());
-    check.args(["check", "--locked", "-p", "oxkeeper", "--target", TARGET]).current_dir(root);
+    let sh = shell()?;
+    cross::add_target(&sh, TARGET)?;
+    let packages = metadata::read(&sh)?;
+    let mut check = cargo(&sh, "check --locked -p oxkeeper --target").arg(TARGET);
     for (name, settings) in BUILD_SCRIPT_OUTPUT {
         let package = packages.iter().find(|package| package.name == name);
         let links = package.and_then(|package| package.links.as_ref());
         let links = links.with_context(|| format!("{name} is gone or links no C library"))?;
         for setting in settings {
-            check.args(["--config", &format!("target.{TARGET}.{links}.{setting}")]);
+            check = check.args(["--config", &format!("target.{TARGET}.{links}.{setting}")]);
         }
     }
-    done(&mut check, "cargo check")?;
+    check.run()?;
     Ok(ExitCode::SUCCESS)
 }

@@ -79,9 +79,9 @@ enum Command {
     RestorePoints(backup::ProofArgs),
     /// Runs backup, restore and undelete under faults, and compares them with a model.
     Recovery(backup::RecoveryArgs),
-    /// Runs the fuzzers, the soak test, other settings, cross builds and benchmarks, and records them.
+    /// Runs the fuzzers, the soak test, other settings, cross builds and benchmarks.
     Recurring(release::Args),
-    /// Builds the distribution, runs each correctness suite on it, and records the results.
+    /// Builds the distribution, and runs each correctness suite on it.
     Release(release::Args),
     /// Runs the whole server core in simulated worlds full of faults.
     Sim(sim::Args),
@@ -89,7 +89,7 @@ enum Command {
     Soak(soak::Args),
     /// Runs the Rust tests that need no peer and no root; with --peers, all tests.
     Test(test::Args),
-    /// Checks layering, forbidden words, generated docs and quoted results.
+    /// Checks layering, forbidden words and generated docs.
     Tidy,
     /// Upgrades an ensemble from the preceding release and back, and opens the stored data of each one.
     Upgrade,

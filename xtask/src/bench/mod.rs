@@ -12,15 +12,18 @@ mod start;
 mod stream;
 mod workloads;
 
+use std::env;
 use std::path::{self, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use serde::Serialize;
 use testkit::java::{ServerKind, ServerOptions};
+use xshell::{Shell, cmd};
 
-use crate::{dist, open_files, pgo};
+use crate::process::cargo;
+use crate::{dist, open_files};
 use ensemble::Recovery;
 use load::{Case, CaseResult};
 use machine::Machine;
@@ -185,22 +188,18 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     let [other, ours] = &sides;
     open_files::raise_limit()?;
     let needs_program = args.isolation.side != Some(ServerKind::Java);
-    if needs_program && std::env::var_os("OXKEEPER_BIN").is_none() {
+    if needs_program && env::var_os("OXKEEPER_BIN").is_none() {
         let program = dist::release(!(args.no_pgo || args.quick))?;
-        let mut again = pgo::xtask_with(&program, std::env::args_os().skip(1))?;
-        return Ok(if again.status()?.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
+        let (sh, xtask, words) = (Shell::new()?, env::current_exe()?, env::args_os().skip(1));
+        cmd!(sh, "{xtask} {words...}").env("OXKEEPER_BIN", program).run()?;
+        return Ok(ExitCode::SUCCESS);
     }
     if cfg!(debug_assertions) && (args.isolation.isolation || args.workloads.workloads) {
         // These generate load in this process.
-        let mut optimized = Command::new("cargo");
-        optimized
-            .args(["run", "--release", "--package", "xtask", "--"])
-            .args(std::env::args_os().skip(1));
-        return Ok(if optimized.status()?.success() {
-            ExitCode::SUCCESS
-        } else {
-            ExitCode::FAILURE
-        });
+        cargo(&Shell::new()?, "run --release --package xtask --")
+            .args(env::args_os().skip(1))
+            .run()?;
+        return Ok(ExitCode::SUCCESS);
     }
     if args.workloads.workloads {
         return workloads::run(args, &sides).map(|()| ExitCode::SUCCESS);
@@ -271,7 +270,7 @@ pub fn options() -> ServerOptions {
 }
 
 fn command_line() -> String {
-    let words = std::env::args().skip(1).collect::<Vec<_>>();
+    let words = env::args().skip(1).collect::<Vec<_>>();
     format!("cargo xtask {}", words.join(" "))
 }
 

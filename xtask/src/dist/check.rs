@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use testkit::process::free_port;
+use xshell::{Shell, cmd};
 
 use super::layout::{CONF, SAMPLES};
 use crate::install::create_and_read_a_node;
@@ -33,9 +34,10 @@ const FOREIGN_ENV: &[&str] = &[
 ];
 
 /// Unpacks the archive, then starts, queries and stops its server.
-pub fn archive(archive: &Path, name: &str) -> Result<()> {
-    let temp = TempDir::new().context("cannot make a temporary folder")?;
-    super::done(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(temp.path()), "tar")?;
+pub fn archive(sh: &Shell, archive: &Path, name: &str) -> Result<()> {
+    let temp = TempDir::new()?;
+    let _in_temp = sh.push_dir(temp.path());
+    cmd!(sh, "tar -xzf {archive}").run()?;
     let folder = temp.path().join(name);
     fs::copy(folder.join("conf/zoo_sample.cfg"), folder.join("conf/zoo.cfg"))
         .context("the archive has no conf/zoo_sample.cfg")?;
@@ -50,18 +52,15 @@ pub fn archive(archive: &Path, name: &str) -> Result<()> {
 }
 
 /// The same with the files of the package, in a folder instead of the machine's root.
-pub fn package(package: &Path) -> Result<()> {
-    let temp = TempDir::new().context("cannot make a temporary folder")?;
-    let mut unpack = Command::new("ar");
-    unpack.arg("x").arg(std::path::absolute(package)?).current_dir(temp.path());
-    super::done(&mut unpack, "ar (of binutils)")?;
-    let root = temp.path().join("root");
-    fs::create_dir(&root)?;
-    let data = temp.path().join("data.tar.gz");
-    super::done(Command::new("tar").arg("-xzf").arg(data).arg("-C").arg(&root), "tar")?;
+pub fn package(sh: &Shell, package: &Path) -> Result<()> {
+    let temp = TempDir::new()?;
+    let _in_temp = sh.push_dir(temp.path());
+    let root = sh.create_dir("root")?;
+    cmd!(sh, "ar x {package}").run()?;
+    cmd!(sh, "tar -xzf data.tar.gz -C {root}").run()?;
     // As the first installation does.
     for name in ["zoo.cfg", "zookeeper-env.sh"] {
-        super::copy(&root.join(SAMPLES).join(name), &root.join(CONF).join(name))?;
+        sh.copy_file(root.join(SAMPLES).join(name), root.join(CONF).join(name))?;
     }
     let installed = Installed {
         scripts: root.join("usr/share/zookeeper/bin"),

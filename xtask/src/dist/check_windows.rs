@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 use tempfile::TempDir;
 use testkit::process::free_port;
+use xshell::{Shell, cmd};
 
 use super::wine::Wine;
 
@@ -15,12 +16,11 @@ use super::wine::Wine;
 const START_MAX: Duration = Duration::from_secs(60);
 
 /// Unpacks the archive, starts, queries and stops a server, and checks its files.
-pub fn archive(archive: &Path, name: &str) -> Result<()> {
+pub fn archive(sh: &Shell, archive: &Path, name: &str) -> Result<()> {
     let temp = TempDir::new().context("cannot make a temporary folder")?;
     // As in "Program Files".
-    let folder = temp.path().join("a folder");
-    fs::create_dir(&folder)?;
-    super::done(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(&folder), "tar")?;
+    let folder = sh.create_dir(temp.path().join("a folder"))?;
+    cmd!(sh, "tar -xzf {archive} -C {folder}").run()?;
     let installed = Installed { root: folder.join(name), port: free_port()?, wine: Wine::new()? };
     installed.configure()?;
     installed.try_out()?;

@@ -1,37 +1,34 @@
 //! `SHA256SUMS` for this version's artifacts, including those of earlier runs for other targets.
 
-use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
+use xshell::{Shell, cmd};
 
-use super::{VERSION, done};
+use super::VERSION;
 
 const FILE: &str = "SHA256SUMS";
 /// What follows the version in an artifact's name. A prerelease's `-rc.1` is not among them.
 const KINDS: [&str; 6] = ["-bin", "-image-", "-py3-", "-1.", "_", ".tgz"];
-const ENDINGS: [&str; 7] = [".tar.gz", ".cdx.json", ".tar", ".rpm", ".deb", ".tgz", ".whl"];
+const ENDINGS: [&str; 8] =
+    [".tar.gz", ".cdx.json", ".profdata.xz", ".tar", ".rpm", ".deb", ".tgz", ".whl"];
 
 /// Writes the file from scratch, and returns its path.
-pub fn write(out: &Path) -> Result<PathBuf> {
-    let mut names = Vec::new();
-    for entry in fs::read_dir(out).with_context(|| format!("cannot read {}", out.display()))? {
-        names.push(entry?.file_name().to_string_lossy().into_owned());
-    }
-    names.retain(|name| is_artifact(name));
-    names.sort();
+pub fn write(sh: &Shell, out: &Path) -> Result<PathBuf> {
+    let _in_out = sh.push_dir(out);
+    let paths = sh.read_dir(out)?;
+    let names = paths.iter().filter_map(|path| path.file_name()?.to_str());
+    let mut names = Vec::from_iter(names.filter(|name| is_artifact(name)));
+    names.sort_unstable();
     ensure!(!names.is_empty(), "{} has no artifact of version {VERSION}", out.display());
-    let path = out.join(FILE);
-    let file = File::create(&path).with_context(|| format!("cannot write {}", path.display()))?;
-    done(Command::new("sha256sum").args(names).current_dir(out).stdout(file), "sha256sum")?;
-    Ok(path)
+    sh.write_file(FILE, cmd!(sh, "sha256sum {names...}").read()? + "\n")?;
+    Ok(out.join(FILE))
 }
 
 /// Verifies the artifacts as an operator does.
-pub fn check(out: &Path) -> Result<()> {
-    let mut command = Command::new("sha256sum");
-    done(command.args(["--check", "--strict", FILE]).current_dir(out), "sha256sum --check")
+pub fn check(sh: &Shell, out: &Path) -> Result<()> {
+    let _in_out = sh.push_dir(out);
+    Ok(cmd!(sh, "sha256sum --check --strict {FILE}").run()?)
 }
 
 fn is_artifact(name: &str) -> bool {
@@ -43,24 +40,28 @@ fn is_artifact(name: &str) -> bool {
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
     fn all_targets_of_this_version_are_listed_and_nothing_else() {
         let temp = tempfile::TempDir::new().unwrap();
-        let out = temp.path();
+        let (sh, out) = (&Shell::new().unwrap(), temp.path());
         let name = |end: &str| format!("oxkeeper{}", end.replace('V', VERSION));
-        let ours = ["-V-1.aarch64.rpm", "-V-bin.tar.gz", "-V.tgz", "_V_amd64.deb"].map(name);
+        let ours =
+            ["-V-1.aarch64.rpm", "-V-bin.profdata.xz", "-V-bin.tar.gz", "-V.tgz", "_V_amd64.deb"]
+                .map(name);
         let others = ["-V-rc.1-bin.tar.gz", "-V1.tgz", "-V-bin", "-V.tgz.asc"].map(name);
         for file in ours.iter().chain(&others) {
             fs::write(out.join(file), file).unwrap();
-            write(out).unwrap();
+            write(sh, out).unwrap();
         }
         let sums = fs::read_to_string(out.join(FILE)).unwrap();
         let listed: Vec<String> = sums.lines().map(|line| line[66..].to_owned()).collect();
         assert_eq!(listed, ours);
-        check(out).unwrap();
+        check(sh, out).unwrap();
         fs::write(out.join(&ours[0]), "damaged").unwrap();
-        assert!(check(out).is_err());
+        assert!(check(sh, out).is_err());
     }
 }

@@ -11,8 +11,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use testkit::process::{four_letter_word, free_port, loopback};
+use xshell::{Cmd, Shell, cmd};
 
-use super::{done, python_tools, rustc};
+use super::{python_tools, rustc};
+use crate::process::Running;
 
 /// The oldest glibc that the distributed program runs on, that of RHEL 7.
 const GLIBC: [u32; 2] = [2, 17];
@@ -32,38 +34,27 @@ pub fn target_dir() -> PathBuf {
 }
 
 /// Builds the program so that it needs no newer glibc than [`GLIBC`].
-pub fn rustc_for_old_glibc(profile: &str, target: &str) -> Result<Command> {
-    let mut command = rustc(zigbuild(target)?, profile);
-    command.args(["--target", &format!("{target}.{}.{}", GLIBC[0], GLIBC[1])]);
-    Ok(command)
+pub fn rustc_for_old_glibc<'a>(sh: &'a Shell, profile: &str, target: &str) -> Result<Cmd<'a>> {
+    add_target(sh, target)?;
+    let bin = python_tools(sh, &target_dir().join("tools"), &TOOLS)?;
+    let target = format!("{target}.{}.{}", GLIBC[0], GLIBC[1]);
+    Ok(rustc(sh, &bin.join("cargo-zigbuild"), profile, &target)
+        .env("CARGO_ZIGBUILD_PYTHON_PATH", bin.join("python3"))
+        .env("CARGO_TARGET_DIR", target_dir()))
 }
 
 /// Installs Rust's standard library for `target` if it is missing.
-pub fn add_target(target: &str) -> Result<()> {
-    let libraries =
-        Command::new("rustc").args(["--print", "target-libdir", "--target", target]).output();
-    let libraries = String::from_utf8(libraries.context("cannot run rustc")?.stdout)?;
-    if !Path::new(libraries.trim()).is_dir() {
-        done(Command::new("rustup").args(["target", "add", target]), "rustup target add")?;
+pub fn add_target(sh: &Shell, target: &str) -> Result<()> {
+    let libraries = cmd!(sh, "rustc --print target-libdir --target {target}").read()?;
+    if !Path::new(&libraries).is_dir() {
+        cmd!(sh, "rustup target add {target}").run()?;
     }
     Ok(())
 }
 
-/// `cargo-zigbuild`, after installing it and Zig if they are missing.
-fn zigbuild(target: &str) -> Result<Command> {
-    add_target(target)?;
-    let bin = python_tools(&target_dir().join("tools"), &TOOLS)?;
-    let mut command = Command::new(bin.join("cargo-zigbuild"));
-    command.env("CARGO_ZIGBUILD_PYTHON_PATH", bin.join("python3"));
-    command.env("CARGO_TARGET_DIR", target_dir());
-    Ok(command)
-}
-
 /// Fails unless the program is linked dynamically and needs no newer glibc than [`GLIBC`].
-pub fn check_glibc(program: &Path) -> Result<()> {
-    let output = Command::new("readelf").arg("--version-info").arg(program).output();
-    let output = output.context("cannot run readelf (of binutils)")?;
-    let needed = newest_glibc(&String::from_utf8_lossy(&output.stdout));
+pub fn check_glibc(sh: &Shell, program: &Path) -> Result<()> {
+    let needed = newest_glibc(&cmd!(sh, "readelf --version-info {program}").read()?);
     let needed = needed.with_context(|| format!("{} does not load glibc", program.display()))?;
     ensure!(needed[..] <= GLIBC[..], "{} needs glibc {needed:?}, not {GLIBC:?}", program.display());
     Ok(())
@@ -78,12 +69,8 @@ fn newest_glibc(version_info: &str) -> Option<Vec<u32>> {
 }
 
 /// Stores a node on a server built for another processor, with QEMU and Debian's `libc6-*-cross`.
-pub fn check_emulated(program: &Path, processor: &str) -> Result<()> {
-    let emulated = || {
-        let mut command = Command::new(format!("qemu-{processor}"));
-        command.arg("-L").arg(format!("/usr/{processor}-linux-gnu")).arg(program);
-        command
-    };
+pub fn check_emulated(sh: &Shell, program: &Path, processor: &str) -> Result<()> {
+    let emulated = || cmd!(sh, "qemu-{processor} -L /usr/{processor}-linux-gnu {program}");
     let (folder, address) = (TempDir::new()?, loopback(free_port()?));
     let config = folder.path().join("zoo.cfg");
     let settings = format!(
@@ -91,26 +78,18 @@ pub fn check_emulated(program: &Path, processor: &str) -> Result<()> {
         folder.path().display(),
         address.port()
     );
-    std::fs::write(&config, settings)?;
-    let server = emulated().arg("server").arg(config).stdout(Stdio::null()).spawn();
-    let mut server =
-        server.with_context(|| format!("cannot run qemu-{processor} (of qemu-user)"))?;
+    sh.write_file(&config, settings)?;
+    let server = Command::from(emulated().arg("server").arg(config)).stdout(Stdio::null()).spawn();
+    let mut server = Running(server.with_context(|| format!("cannot run qemu-{processor}"))?);
     let serves = || {
         four_letter_word(address, "srvr", Duration::from_secs(5))
             .is_ok_and(|text| text.contains("Mode"))
     };
     // The shell below reports a server that has not started.
     let _ = testkit::poll::holds_within(EMULATED_START_TIMEOUT, || {
-        serves() || !matches!(server.try_wait(), Ok(None))
+        serves() || !matches!(server.0.try_wait(), Ok(None))
     });
-    let created = done(
-        emulated().args(["cli", "-server", &address.to_string(), "create", "/checked"]),
-        "the emulated shell",
-    );
-    // It may have ended by itself, which the shell has reported.
-    let _ = server.kill();
-    server.wait()?;
-    created?;
+    emulated().args(["cli", "-server", &address.to_string(), "create", "/checked"]).run()?;
     println!("dist: started and asked {} under qemu-{processor}", program.display());
     Ok(())
 }
@@ -129,7 +108,7 @@ mod tests {
 
     #[test]
     fn a_program_for_this_machine_needs_too_new_a_glibc() {
-        let error = check_glibc(&env::current_exe().unwrap()).unwrap_err();
+        let error = check_glibc(&Shell::new().unwrap(), &env::current_exe().unwrap()).unwrap_err();
         assert!(error.to_string().contains("needs glibc"), "{error}");
     }
 }

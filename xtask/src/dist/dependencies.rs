@@ -1,13 +1,13 @@
 //! The third-party code in the program, for the licence notices and the SBOM.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use serde::Deserialize;
+use xshell::Shell;
 
-use crate::process::{plain_cargo, stdout_of};
+use crate::process::plain_cargo;
 
 /// The notices of the libraries in the console's assets, which `console/build.js` writes.
 const CONSOLE_NOTICES: &str = "crates/server/admin/assets/console/LICENSES.txt";
@@ -33,26 +33,24 @@ pub struct Dependencies {
 }
 
 /// Those of the program for this machine or for another `target`.
-pub fn read(root: &Path, target: Option<&str>) -> Result<Dependencies> {
-    let json = cargo(root, &["metadata", "--format-version", "1"])?;
+pub fn read(sh: &Shell, target: Option<&str>) -> Result<Dependencies> {
+    let json = plain_cargo(sh, "metadata --format-version 1").read()?;
     let mut crates = serde_json::from_str::<Metadata>(&json)?.packages;
-    let linked = linked(root, target)?;
+    let linked = linked(sh, target)?;
     let key = |package: &Package| format!("{} {}", package.name, package.version);
     crates.retain(|package| package.source.is_some() && linked.contains(&key(package)));
     crates.sort_by_key(key);
-    let console_notices = fs::read_to_string(root.join(CONSOLE_NOTICES))
-        .with_context(|| format!("cannot read {CONSOLE_NOTICES}"))?;
+    let console_notices = sh.read_file(CONSOLE_NOTICES)?;
     Ok(Dependencies { crates, console_notices })
 }
 
 /// What the program is linked from, as `name version`.
-fn linked(root: &Path, target: Option<&str>) -> Result<BTreeSet<String>> {
-    let mut words =
-        vec!["tree", "-p", "oxkeeper", "-e", "normal,no-proc-macro", "--prefix", "none"];
+fn linked(sh: &Shell, target: Option<&str>) -> Result<BTreeSet<String>> {
+    let mut cargo = plain_cargo(sh, "tree -p oxkeeper -e normal,no-proc-macro --prefix none");
     if let Some(target) = target {
-        words.extend(["--target", target]);
+        cargo = cargo.args(["--target", target]);
     }
-    let tree = cargo(root, &words)?;
+    let tree = cargo.read()?;
     // A line is `name v1.2.3` and remarks.
     let words = tree.lines().map(|line| line.split_whitespace());
     let names = words.filter_map(|mut words| {
@@ -60,8 +58,4 @@ fn linked(root: &Path, target: Option<&str>) -> Result<BTreeSet<String>> {
         Some(format!("{name} {}", version.strip_prefix('v')?))
     });
     Ok(names.collect())
-}
-
-fn cargo(root: &Path, words: &[&str]) -> Result<String> {
-    stdout_of(plain_cargo().args(words).current_dir(root))
 }

@@ -18,14 +18,16 @@ mod wheel;
 mod wine;
 
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::path::{self, Path, PathBuf};
+use std::process::ExitCode;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use tempfile::TempDir;
 use testkit::java::{ox_binary, target_dir, workspace_root};
+use xshell::{Cmd, Shell, cmd};
 
 use crate::pgo;
+use crate::process::shell;
 
 /// The Cargo profile of the distributed program.
 pub const PROFILE: &str = "dist";
@@ -42,6 +44,8 @@ const MANUAL: [(&str, &str); 5] = [
     ("deploy/monitoring", "json"),
     ("deploy/monitoring", "yml"),
 ];
+/// Options of tar that fix owners and order, so that an archive does not reveal who made it.
+const ANONYMOUS: [&str; 4] = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner"];
 /// Windows gets the C runtime linked in. Linux must not: a static glibc crashes in NSS modules.
 const STATIC: [&str; 2] = ["-C", "target-feature=+crt-static"];
 
@@ -119,6 +123,9 @@ pub struct Args {
     /// Skip profile-guided optimization: half the build time, and a slightly slower program.
     #[arg(long, conflicts_with_all = ["binary", "dev"])]
     no_pgo: bool,
+    /// Optimize with this profile, such as the unpacked one of a release, instead of training.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "binary", "dev", "no_pgo"])]
+    pgo_profile: Option<PathBuf>,
     /// Where to put what is made (default: dist in the checkout).
     #[arg(long)]
     out: Option<PathBuf>,
@@ -131,98 +138,128 @@ pub struct Args {
 
 /// Makes the distribution; exit code 1 when it does not do what it should.
 pub fn run(args: &Args) -> Result<ExitCode> {
-    let root = workspace_root();
+    let sh = &shell()?;
     let system = System::of(args.target.as_deref());
-    let binary = match &args.binary {
-        Some(binary) => binary.clone(),
-        None if args.dev && args.target.is_none() => {
-            crate::process::provide_program()?;
-            ox_binary()?
-        }
-        None if args.dev || system.target.is_some() => build(system, args.dev)?,
-        None => release(!args.no_pgo)?,
-    };
+    let binary = provide_binary(sh, args, system)?;
     ensure!(binary.is_file(), "{} is not there; without options it is built", binary.display());
     if system.target.is_none() {
-        check_version(&binary)?;
+        check_version(sh, &binary)?;
     }
-    let out = args.out.clone().unwrap_or_else(|| root.join("dist"));
+    let out = path::absolute(args.out.clone().unwrap_or_else(|| workspace_root().join("dist")))?;
     let name = format!("oxkeeper-{VERSION}-{}", system.name);
     let folder = out.join(&name);
-    let dependencies = dependencies::read(&root, system.target)?;
-    assemble(&root, &binary, &folder, system, &notices::text(&dependencies)?)?;
+    let dependencies = dependencies::read(sh, system.target)?;
+    assemble(sh, &binary, &folder, system, &notices::text(&dependencies)?)?;
     let program = folder.join("lib").join(system.program);
     let archive = out.join(format!("{name}.tar.gz"));
-    pack(&out, &name, &archive)?;
+    cmd!(sh, "tar {ANONYMOUS...} -czf {archive} -C {out} {name}").run()?;
     let sbom = out.join(format!("{name}.cdx.json"));
-    sbom::write(&root, &dependencies, &system.triple(), &sbom)?;
-    let wheel = wheel::pack(&root, &folder, &out, system)?;
+    sbom::write(sh, &dependencies, &system.triple(), &sbom)?;
+    let wheel = wheel::pack(sh, &folder, &out, system)?;
     for made in [&program, &archive, &sbom, &wheel] {
         print_size(made)?;
     }
+    pack_profile(sh, &binary, &out.join(format!("{name}.profdata.xz")))?;
     if args.check {
-        check_archive(system, &archive, &name, &program)?;
+        check_archive(sh, system, &archive, &name, &program)?;
     }
     if args.check && system.target.is_none() {
-        wheel::check(&root, &wheel)?;
+        wheel::check(sh, &wheel)?;
     }
     if !system.is_windows() {
-        make_packages(args, system, &folder, &out)?;
+        make_packages(sh, args, system, &folder, &out)?;
     }
     if system.target.is_none() {
-        make_image_and_chart(args, &folder, &out)?;
+        make_image_and_chart(sh, args, &folder, &out)?;
     }
-    print_size(&checksums::write(&out)?)?;
+    print_size(&checksums::write(sh, &out)?)?;
     if args.check {
-        checksums::check(&out)?;
+        checksums::check(sh, &out)?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn check_archive(system: &System, archive: &Path, name: &str, program: &Path) -> Result<()> {
-    let has = |emulator: &str| optional::has_or_skip(emulator, "cross", "the test of the archive");
+/// The absolute path of the program to pack, which is built unless `--binary` names it.
+fn provide_binary(sh: &Shell, args: &Args, system: &System) -> Result<PathBuf> {
+    if let Some(binary) = &args.binary {
+        Ok(path::absolute(binary)?)
+    } else if let Some(profile) = &args.pgo_profile {
+        pgo::optimize(&path::absolute(profile)?)
+    } else if args.dev && args.target.is_none() {
+        crate::process::provide_program()?;
+        Ok(path::absolute(ox_binary()?)?)
+    } else if args.dev || system.target.is_some() {
+        build(sh, system, args.dev)
+    } else {
+        release(!args.no_pgo)
+    }
+}
+
+/// A program without a profile must not be released with that of an earlier build.
+fn pack_profile(sh: &Shell, binary: &Path, packed: &Path) -> Result<()> {
+    let profile = pgo::profile_of(binary);
+    if !profile.is_file() {
+        return Ok(sh.remove_path(packed)?);
+    }
+    sh.write_file(packed, cmd!(sh, "xz --stdout {profile}").output()?.stdout)?;
+    print_size(packed)
+}
+
+fn check_archive(
+    sh: &Shell,
+    system: &System,
+    archive: &Path,
+    name: &str,
+    program: &Path,
+) -> Result<()> {
+    let has =
+        |emulator: &str| optional::has_or_skip(sh, emulator, "cross", "the test of the archive");
     if system.target.is_none() {
-        check::archive(archive, name)?;
+        check::archive(sh, archive, name)?;
     } else if system.is_windows() {
         if has("wine")? {
-            check_windows::archive(archive, name)?;
+            check_windows::archive(sh, archive, name)?;
         }
     } else if has(&format!("qemu-{}", system.processor()))? {
-        cross::check_emulated(program, system.processor())?;
+        cross::check_emulated(sh, program, system.processor())?;
     }
     Ok(())
 }
 
-fn make_packages(args: &Args, system: &System, folder: &Path, out: &Path) -> Result<()> {
-    let root = workspace_root();
-    let temp = TempDir::new().context("cannot make a temporary folder")?;
+fn make_packages(
+    sh: &Shell,
+    args: &Args,
+    system: &System,
+    folder: &Path,
+    out: &Path,
+) -> Result<()> {
+    let temp = TempDir::new()?;
     let files = temp.path().join("files");
-    layout::fill(&root, folder, &files)?;
-    let deb = deb::pack(&root, &files, out, system.processor())?;
+    layout::fill(sh, folder, &files)?;
+    let deb = deb::pack(sh, &files, out, system.processor())?;
     print_size(&deb)?;
     if args.check && system.target.is_none() {
-        check::package(&deb)?;
-        deb::check_under_systemd(&root, &deb)?;
+        check::package(sh, &deb)?;
+        deb::check_under_systemd(sh, &deb)?;
     }
-    if let Some(rpm) = rpm::pack(&root, &files, out, system.processor(), args.dev)? {
+    if let Some(rpm) = rpm::pack(sh, &files, out, system.processor(), args.dev)? {
         print_size(&rpm)?;
         if args.check {
-            rpm::check(&root, &rpm)?;
+            rpm::check(sh, &rpm)?;
         }
     }
     Ok(())
 }
 
-fn make_image_and_chart(args: &Args, folder: &Path, out: &Path) -> Result<()> {
-    let root = workspace_root();
-    if let Some(image) = image::pack(&root, folder, out)? {
+fn make_image_and_chart(sh: &Shell, args: &Args, folder: &Path, out: &Path) -> Result<()> {
+    if let Some(image) = image::pack(sh, folder, out)? {
         print_size(&image.archive)?;
         println!("dist: the unpacked image has {} bytes", image.unpacked_bytes);
         if args.check {
-            image.check(&root)?;
+            image.check(sh)?;
         }
     }
-    if let Some(chart) = chart::pack(&root, out)? {
+    if let Some(chart) = chart::pack(sh, out)? {
         print_size(&chart)?;
     }
     Ok(())
@@ -235,139 +272,100 @@ fn print_size(made: &Path) -> Result<()> {
 
 /// Builds the program that is shipped for Linux.
 pub fn release(with_pgo: bool) -> Result<PathBuf> {
-    if with_pgo { pgo::build() } else { build(&LINUX, false) }
+    if with_pgo { pgo::build() } else { build(&shell()?, &LINUX, false) }
 }
 
-fn build(system: &System, is_dev: bool) -> Result<PathBuf> {
+fn build(sh: &Shell, system: &System, is_dev: bool) -> Result<PathBuf> {
     let (profile, folder) = if is_dev { ("dev", "debug") } else { (PROFILE, PROFILE) };
     let target = system.triple();
     if system.is_windows() {
-        cross::add_target(&target)?;
-        done(cargo_rustc(profile, &target).arg("--").args(STATIC), "cargo rustc")?;
+        cross::add_target(sh, &target)?;
+        cargo_rustc(sh, profile, &target).arg("--").args(STATIC).run()?;
         return Ok(target_dir().join(target).join(folder).join(system.program));
     }
     let program = cross::target_dir().join(&target).join(folder).join(system.program);
-    done(&mut cross::rustc_for_old_glibc(profile, &target)?, "cargo-zigbuild rustc")?;
-    cross::check_glibc(&program)?;
+    cross::rustc_for_old_glibc(sh, profile, &target)?.run()?;
+    cross::check_glibc(sh, &program)?;
     Ok(program)
 }
 
 /// Builds the program with this machine's C compiler and linker.
-pub fn cargo_rustc(profile: &str, target: &str) -> Command {
-    let mut command = rustc(Command::new(crate::cargo_program()), profile);
-    command.args(["--target", target]);
-    command
+pub fn cargo_rustc<'a>(sh: &'a Shell, profile: &str, target: &str) -> Cmd<'a> {
+    rustc(sh, crate::cargo_program().as_ref(), profile, target)
 }
 
 /// Builds the server with `cargo`, or a program that takes its options.
-fn rustc(mut cargo: Command, profile: &str) -> Command {
-    cargo.args(["rustc", "--locked", "--profile", profile, "-p", "oxkeeper", "--bin", "oxkeeper"]);
-    cargo.current_dir(workspace_root());
-    cargo
+fn rustc<'a>(sh: &'a Shell, cargo: &Path, profile: &str, target: &str) -> Cmd<'a> {
+    cmd!(
+        sh,
+        "{cargo} rustc --locked -p oxkeeper --bin oxkeeper --profile {profile} --target {target}"
+    )
 }
 
-fn check_version(binary: &Path) -> Result<()> {
-    let output = Command::new(binary)
-        .arg("version")
-        .output()
-        .with_context(|| format!("cannot run {}", binary.display()))?;
-    let version = String::from_utf8_lossy(&output.stdout);
+fn check_version(sh: &Shell, binary: &Path) -> Result<()> {
+    let version = cmd!(sh, "{binary} version").read()?;
     ensure!(
         version.contains(&format!("-oxkeeper-{VERSION}-")),
-        "{} is not version {VERSION}: it says {:?}; build it again",
-        binary.display(),
-        version.trim_end()
+        "{} is not version {VERSION}: it says {version:?}; build it again",
+        binary.display()
     );
     Ok(())
 }
 
 /// Fills `folder`, from scratch.
 fn assemble(
-    root: &Path,
+    sh: &Shell,
     binary: &Path,
     folder: &Path,
     system: &System,
     notices: &str,
 ) -> Result<()> {
-    if folder.exists() {
-        fs::remove_dir_all(folder).with_context(|| format!("cannot clear {}", folder.display()))?;
-    }
-    for sub in ["lib", "logs"] {
-        fs::create_dir_all(folder.join(sub))
-            .with_context(|| format!("cannot make {}", folder.join(sub).display()))?;
-    }
-    copy_files(&root.join("bin"), &folder.join("bin"), system.scripts)?;
+    sh.remove_path(folder)?;
+    let program = sh.create_dir(folder.join("lib"))?.join(system.program);
+    sh.create_dir(folder.join("logs"))?;
+    copy_files(sh, Path::new("bin"), &folder.join("bin"), system.scripts)?;
     if system.scripts == "sh" {
-        copy(&root.join("bin/oxkeeper"), &folder.join("bin/oxkeeper"))?;
+        sh.copy_file("bin/oxkeeper", folder.join("bin"))?;
     }
-    copy_files(&root.join("conf"), &folder.join("conf"), "cfg")?;
-    copy_manual(root, folder)?;
-    copy(&root.join("LICENSE"), &folder.join("LICENSE"))?;
-    fs::write(folder.join("THIRD-PARTY.txt"), notices).context("cannot write THIRD-PARTY.txt")?;
+    copy_files(sh, Path::new("conf"), &folder.join("conf"), "cfg")?;
+    copy_manual(sh, &sh.current_dir(), folder)?;
+    sh.copy_file("LICENSE", folder)?;
+    sh.write_file(folder.join("THIRD-PARTY.txt"), notices)?;
     // Line tables are most of the dist build and are only needed for debugging.
-    let mut strip = Command::new(system.strip);
-    strip.arg("-o").arg(folder.join("lib").join(system.program)).arg(binary);
-    done(&mut strip, &format!("{} (of binutils)", system.strip))
+    let strip = system.strip;
+    Ok(cmd!(sh, "{strip} -o {program} {binary}").run()?)
 }
 
-fn copy_manual(from: &Path, to: &Path) -> Result<()> {
+fn copy_manual(sh: &Shell, from: &Path, to: &Path) -> Result<()> {
     for (folder, ending) in MANUAL {
-        copy_files(&from.join(folder), &to.join(folder), ending)?;
+        copy_files(sh, &from.join(folder), &to.join(folder), ending)?;
     }
-    TOP_FILES.iter().try_for_each(|name| copy(&from.join(name), &to.join(name)))
+    for name in TOP_FILES {
+        sh.copy_file(from.join(name), to.join(name))?;
+    }
+    Ok(())
 }
 
-/// Copies the files with this ending, and those of the folders below.
-fn copy_files(from: &Path, to: &Path, ending: &str) -> Result<()> {
-    let entries = fs::read_dir(from).with_context(|| format!("cannot read {}", from.display()))?;
-    for entry in entries {
-        let path = entry?.path();
+/// Copies the files with this ending, and those of the folders below, with their permissions.
+fn copy_files(sh: &Shell, from: &Path, to: &Path, ending: &str) -> Result<()> {
+    for path in sh.read_dir(from)? {
         let Some(name) = path.file_name() else { continue };
         if path.is_dir() {
-            copy_files(&path, &to.join(name), ending)?;
+            copy_files(sh, &path, &to.join(name), ending)?;
         } else if path.extension().is_some_and(|found| found == ending) {
-            fs::create_dir_all(to).with_context(|| format!("cannot make {}", to.display()))?;
-            copy(&path, &to.join(name))?;
+            sh.copy_file(&path, sh.create_dir(to)?)?;
         }
     }
     Ok(())
 }
 
-/// Permissions go along: scripts stay executable.
-fn copy(from: &Path, to: &Path) -> Result<()> {
-    fs::copy(from, to)
-        .map(drop)
-        .with_context(|| format!("cannot copy {} to {}", from.display(), to.display()))
-}
-
-/// Owners and order are fixed, so that an archive does not reveal who made it.
-fn pack(out: &Path, name: &str, archive: &Path) -> Result<()> {
-    let mut command = Command::new("tar");
-    command.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-czf"]);
-    command.arg(archive).arg("-C").arg(out).arg(name);
-    done(&mut command, "tar")
-}
-
 /// Installs these Python packages into an environment of their own, once. Returns its `bin`.
-fn python_tools(folder: &Path, packages: &[&str]) -> Result<PathBuf> {
+fn python_tools(sh: &Shell, folder: &Path, packages: &[&str]) -> Result<PathBuf> {
     let (bin, stamp) = (folder.join("bin"), folder.join(packages.join(",")));
     if !stamp.exists() {
-        let mut venv = Command::new("python3");
-        done(
-            venv.args(["-m", "venv", "--clear"]).arg(folder),
-            "python3 -m venv (of python3-venv)",
-        )?;
-        let mut pip = Command::new(bin.join("pip"));
-        pip.args(["install", "--quiet", "--disable-pip-version-check"]).args(packages);
-        done(&mut pip, "pip install")?;
-        fs::write(&stamp, "").with_context(|| format!("cannot create {}", stamp.display()))?;
+        cmd!(sh, "python3 -m venv --clear {folder}").run()?;
+        cmd!(sh, "{bin}/pip install --quiet --disable-pip-version-check {packages...}").run()?;
+        sh.write_file(stamp, "")?;
     }
     Ok(bin)
-}
-
-/// Runs a command and fails unless it succeeds.
-pub fn done(command: &mut Command, what: &str) -> Result<()> {
-    let status = command.status().with_context(|| format!("cannot run {what}"))?;
-    ensure!(status.success(), "{what} ended with {status}");
-    Ok(())
 }

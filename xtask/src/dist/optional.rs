@@ -1,14 +1,16 @@
 //! Parts of the distribution that are left out on a machine that lacks a tool or root.
 
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
+use xshell::{Cmd, Shell, cmd};
 
 /// The exit code of a script that has named what it lacks.
 const TOOL_MISSING: i32 = 2;
 
 /// Runs a script. False if it was skipped.
-pub fn run_or_skip(script: &mut Command, what: &str) -> Result<bool> {
+pub fn run_or_skip(script: Cmd<'_>, what: &str) -> Result<bool> {
+    let mut script = Command::from(script);
     let status = script.status().with_context(|| format!("cannot run {script:?}"))?;
     if status.code() == Some(TOOL_MISSING) {
         skip(what, "the message above names what is missing")?;
@@ -19,9 +21,8 @@ pub fn run_or_skip(script: &mut Command, what: &str) -> Result<bool> {
 }
 
 /// Whether `program`, which the `peer` of `interop/setup.sh` provides, is there. Else skips `what`.
-pub fn has_or_skip(program: &str, peer: &str, what: &str) -> Result<bool> {
-    let mut probe = Command::new(program);
-    let is_there = probe.arg("--help").stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok();
+pub fn has_or_skip(sh: &Shell, program: &str, peer: &str, what: &str) -> Result<bool> {
+    let is_there = cmd!(sh, "{program} --help").ignore_status().output().is_ok();
     if !is_there {
         skip(what, &format!("{program} is missing; run interop/setup.sh {peer}"))?;
     }

@@ -2,17 +2,17 @@
 //!
 //! It has no timestamp or serial number, so the same sources give the same file.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
+use xshell::Shell;
 
 use super::VERSION;
 use super::dependencies::{Dependencies, Package};
 
-pub fn write(root: &Path, dependencies: &Dependencies, target: &str, to: &Path) -> Result<()> {
-    let lock = fs::read_to_string(root.join("Cargo.lock")).context("cannot read Cargo.lock")?;
+pub fn write(sh: &Shell, dependencies: &Dependencies, target: &str, to: &Path) -> Result<()> {
+    let lock = sh.read_file("Cargo.lock")?;
     let crates = dependencies.crates.iter().map(|package| crate_component(package, &lock));
     let mut components = crates.collect::<Result<Vec<_>>>()?;
     components.extend(dependencies.console_notices.lines().filter_map(npm_component));
@@ -30,7 +30,7 @@ pub fn write(root: &Path, dependencies: &Dependencies, target: &str, to: &Path) 
         "metadata": { "component": program },
         "components": components,
     });
-    fs::write(to, format!("{sbom:#}\n")).with_context(|| format!("cannot write {}", to.display()))
+    Ok(sh.write_file(to, format!("{sbom:#}\n"))?)
 }
 
 fn crate_component(package: &Package, lock: &str) -> Result<Value> {

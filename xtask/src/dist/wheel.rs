@@ -2,37 +2,33 @@
 //!
 //! `maturin` would compile a program of its own. This packs the one that all other artifacts have.
 
-use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use tempfile::TempDir;
 use testkit::java::target_dir;
+use xshell::{Shell, cmd};
 
-use super::{System, VERSION, copy, copy_files, cross, done, python_tools};
+use super::{System, VERSION, copy_files, cross, python_tools};
 
 const PACKER: &str = "wheel==0.48.0";
 /// What the tests of the package and the guide's examples need.
 const TEST_TOOLS: [&str; 2] = ["pytest==9.2.0", "kazoo==2.11.0"];
 
 /// Packs the program of the assembled distribution in `folder`.
-pub(super) fn pack(root: &Path, folder: &Path, out: &Path, system: &System) -> Result<PathBuf> {
+pub(super) fn pack(sh: &Shell, folder: &Path, out: &Path, system: &System) -> Result<PathBuf> {
     let program = folder.join("lib").join(system.program);
-    let tag = format!("py3-none-{}", platform(system, &program));
-    let files = TempDir::new().context("cannot make a temporary folder")?;
-    let package = files.path().join("oxkeeper");
-    let scripts = files.path().join(format!("oxkeeper-{VERSION}.data/scripts"));
-    let info = files.path().join(format!("oxkeeper-{VERSION}.dist-info"));
-    for dir in [&scripts, &info.join("licenses")] {
-        fs::create_dir_all(dir).with_context(|| format!("cannot make {}", dir.display()))?;
-    }
+    let tag = format!("py3-none-{}", platform(sh, system, &program));
+    let temp = TempDir::new()?;
+    let files = temp.path();
+    let scripts = sh.create_dir(files.join(format!("oxkeeper-{VERSION}.data/scripts")))?;
+    let info = files.join(format!("oxkeeper-{VERSION}.dist-info"));
     for ending in ["py", "typed"] {
-        copy_files(&root.join("packaging/python/oxkeeper"), &package, ending)?;
+        copy_files(sh, Path::new("packaging/python/oxkeeper"), &files.join("oxkeeper"), ending)?;
     }
-    copy(&program, &scripts.join(system.program))?;
+    sh.copy_file(&program, scripts)?;
     for name in ["LICENSE", "THIRD-PARTY.txt"] {
-        copy(&folder.join(name), &info.join("licenses").join(name))?;
+        sh.copy_file(folder.join(name), sh.create_dir(info.join("licenses"))?)?;
     }
     for (name, text) in [
         ("METADATA", metadata()),
@@ -42,20 +38,18 @@ pub(super) fn pack(root: &Path, folder: &Path, out: &Path, system: &System) -> R
         ),
         ("entry_points.txt", "[pytest11]\noxkeeper = oxkeeper.pytest_plugin\n".to_owned()),
     ] {
-        fs::write(info.join(name), text).with_context(|| format!("cannot write {name}"))?;
+        sh.write_file(info.join(name), text)?;
     }
-    let mut packer =
-        Command::new(python_tools(&target_dir().join("wheel"), &[PACKER])?.join("wheel"));
-    packer.arg("pack").arg(files.path()).arg("--dest-dir").arg(out).stdout(Stdio::null());
-    done(&mut packer, "wheel pack")?;
+    let bin = python_tools(sh, &target_dir().join("wheel"), &[PACKER])?;
+    cmd!(sh, "{bin}/wheel pack {files} --dest-dir {out}").run()?;
     Ok(out.join(format!("oxkeeper-{VERSION}-{tag}.whl")))
 }
 
 /// A program that needs a later glibc than 2.17 claims no portability.
-fn platform(system: &System, program: &Path) -> String {
+fn platform(sh: &Shell, system: &System, program: &Path) -> String {
     if system.is_windows() {
         "win_amd64".to_owned()
-    } else if cross::check_glibc(program).is_ok() {
+    } else if cross::check_glibc(sh, program).is_ok() {
         format!("manylinux2014_{}", system.processor())
     } else {
         format!("linux_{}", system.processor())
@@ -80,14 +74,13 @@ Classifier: Typing :: Typed
 }
 
 /// Installs the wheel into a new environment, and runs the package's tests and the guide's there.
-pub(super) fn check(root: &Path, wheel: &Path) -> Result<()> {
-    let temp = TempDir::new().context("cannot make a temporary folder")?;
-    let bin = python_tools(temp.path(), &TEST_TOOLS)?;
-    let mut pip = Command::new(bin.join("pip"));
-    pip.args(["install", "--quiet", "--disable-pip-version-check", "--no-index"]).arg(wheel);
-    done(&mut pip, "pip install of the wheel")?;
-    done(Command::new(bin.join("oxkeeper")).arg("version"), "the program of the wheel")?;
-    let mut pytest = Command::new(bin.join("pytest"));
-    pytest.args(["--quiet", "-p", "no:cacheprovider", "packaging/python/tests", "examples/python"]);
-    done(pytest.env("PYTHONDONTWRITEBYTECODE", "1").current_dir(root), "the tests of the wheel")
+pub(super) fn check(sh: &Shell, wheel: &Path) -> Result<()> {
+    let temp = TempDir::new()?;
+    let bin = python_tools(sh, temp.path(), &TEST_TOOLS)?;
+    cmd!(sh, "{bin}/pip install --quiet --disable-pip-version-check --no-index {wheel}").run()?;
+    cmd!(sh, "{bin}/oxkeeper version").run()?;
+    cmd!(sh, "{bin}/pytest --quiet -p no:cacheprovider packaging/python/tests examples/python")
+        .env("PYTHONDONTWRITEBYTECODE", "1")
+        .run()?;
+    Ok(())
 }

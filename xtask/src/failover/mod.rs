@@ -3,7 +3,6 @@
 
 mod benchmark;
 mod clients;
-pub mod gray;
 pub mod idle_sessions;
 mod program;
 mod rounds;
@@ -13,8 +12,9 @@ use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result};
 use testkit::ensemble::{Ensemble, MyId};
-use testkit::java::workspace_root;
+use xshell::cmd;
 
+use crate::process::shell;
 use crate::test::PEER_MISSING;
 
 /// Options of `cargo xtask failover`.
@@ -35,29 +35,16 @@ pub struct Args {
     /// Spread this many idle sessions, with 10 watches each, over the survivors.
     #[arg(long, default_value_t = 0, requires = "benchmark")]
     sessions: usize,
-    /// Measure how long writes stall under a leader that is alive but useless. It needs root.
-    #[arg(long, requires = "benchmark", conflicts_with_all = ["rounds", "sessions"])]
-    gray: bool,
-    /// Whose servers --gray measures.
-    #[arg(long, value_delimiter = ',', default_value = "ox,java", requires = "gray")]
-    sides: Vec<gray::Side>,
-    /// Replace these columns in docs/development/benchmarks/failover.md.
-    #[arg(long, requires = "gray")]
-    record: bool,
 }
 
 /// Exit code 1 when a client notices a failover, or misses it with `oxkeeper.keepClients=false`.
 pub fn run(args: &Args) -> Result<ExitCode> {
-    let setup = workspace_root().join("interop/setup.sh");
-    let peers =
-        if args.gray { gray::peers(&args.sides) } else { vec!["java", "kazoo", "failover"] };
-    let status = Command::new(&setup).args(peers).stdout(std::io::stderr()).status();
-    if !status.with_context(|| format!("cannot run {}", setup.display()))?.success() {
+    let sh = shell()?;
+    let mut setup = Command::from(cmd!(sh, "interop/setup.sh java kazoo failover"));
+    if !setup.stdout(std::io::stderr()).status().context("cannot run interop/setup.sh")?.success() {
         return Ok(ExitCode::from(PEER_MISSING));
     }
-    if args.gray {
-        gray::run(&args.sides, args.record)?
-    } else if args.benchmark {
+    if args.benchmark {
         benchmark::run(args.rounds.unwrap_or(20), args.sessions)?
     } else {
         rounds::run(args.rounds.unwrap_or(200), args.heartbeat_timeout_ms)?

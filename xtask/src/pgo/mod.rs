@@ -4,27 +4,26 @@
 
 pub mod workload;
 
-use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
 use testkit::io_threads;
 use testkit::java::{target_dir, workspace_root};
+use xshell::{Cmd, Shell, cmd};
 
-use crate::dist::{PROFILE, cargo_rustc, cross, done};
+use crate::dist::{PROFILE, cargo_rustc, cross};
+use crate::process::shell;
 
 /// Builds what has changed since the last time, and returns the program.
 pub fn build() -> Result<PathBuf> {
-    train()?;
-    optimize("HEAD")
+    optimize(&train(&shell()?)?)
 }
 
-/// Where [`train`] writes the profile and [`optimize`] reads it.
-pub fn profile() -> PathBuf {
-    folder().join("oxkeeper.profdata")
+/// Where the profile with which `program` was optimized is kept.
+pub fn profile_of(program: &Path) -> PathBuf {
+    program.with_extension("profdata")
 }
 
 fn folder() -> PathBuf {
@@ -32,52 +31,46 @@ fn folder() -> PathBuf {
 }
 
 /// Makes a new profile, unless the last one is of these sources.
-pub fn train() -> Result<()> {
-    let host = rustc_print("host-tuple")?;
-    let merger = merger(&host)?;
-    let (counts, profile) = (folder().join("counts"), profile());
+fn train(sh: &Shell) -> Result<PathBuf> {
+    let host = cmd!(sh, "rustc --print host-tuple").read()?;
+    let merger = merger(sh, &host)?;
+    let (counts, profile) = (folder().join("counts"), folder().join("oxkeeper.profdata"));
     eprintln!("PGO 1/3: building the instrumented program");
     // It runs on this machine only, so this machine's linker will do.
-    let command = cargo_rustc(PROFILE, &host);
+    let command = cargo_rustc(sh, PROFILE, &host);
     let instrumented =
         compile(command, &host, &folder().join("instrumented"), ("generate", &counts))?;
-    if modified(&profile) < modified(&instrumented).max(modified(&std::env::current_exe()?)) {
+    let xtask = std::env::current_exe()?;
+    if modified(&profile) < modified(&instrumented).max(modified(&xtask)) {
         eprintln!("PGO 2/3: running the training workload");
-        if counts.exists() {
-            fs::remove_dir_all(&counts).context("cannot remove the last counts")?;
-        }
-        let mut training = xtask_with(&instrumented, ["pgo-workload"])?;
-        training.env_remove("LLVM_PROFILE_FILE").env_remove(io_threads::VARIABLE);
-        done(&mut training, "the training workload")?;
-        let mut merge = Command::new(merger);
-        done(merge.args(["merge", "-o"]).arg(&profile).arg(&counts), "llvm-profdata")?;
+        sh.remove_path(&counts)?;
+        cmd!(sh, "{xtask} pgo-workload")
+            .env("OXKEEPER_BIN", instrumented)
+            .env_remove("LLVM_PROFILE_FILE")
+            .env_remove(io_threads::VARIABLE)
+            .run()?;
+        cmd!(sh, "{merger} merge -o {profile} {counts}").run()?;
     }
-    Ok(())
+    Ok(profile)
 }
 
-/// Builds the program, with `commit` in its version. The same sources, profile and compiler give
-/// the same bytes.
-pub fn optimize(commit: &str) -> Result<PathBuf> {
+/// Builds the program. No two training runs give the same profile, so a copy is kept beside it.
+pub fn optimize(profile: &Path) -> Result<PathBuf> {
     eprintln!("PGO 3/3: building the optimized program");
-    let host = rustc_print("host-tuple")?;
-    let mut command = cross::rustc_for_old_glibc(PROFILE, &host)?;
+    let sh = shell()?;
+    let bytes = sh.read_binary_file(profile)?;
+    let host = cmd!(sh, "rustc --print host-tuple").read()?;
     // mimalloc has the time of its compilation in a message.
-    command.env("OXKEEPER_BUILD_COMMIT", commit).env("SOURCE_DATE_EPOCH", "0");
-    let program = compile(command, &host, &folder().join("final"), ("use", &profile()))?;
-    cross::check_glibc(&program)?;
+    let command = cross::rustc_for_old_glibc(&sh, PROFILE, &host)?.env("SOURCE_DATE_EPOCH", "0");
+    let program = compile(command, &host, &folder().join("final"), ("use", profile))?;
+    cross::check_glibc(&sh, &program)?;
+    sh.write_file(profile_of(&program), bytes)?;
     Ok(program)
-}
-
-/// Another run of xtask, for which `program` is Oxkeeper.
-pub fn xtask_with(program: &Path, args: impl IntoIterator<Item: AsRef<OsStr>>) -> Result<Command> {
-    let mut command = Command::new(std::env::current_exe()?);
-    command.args(args).env("OXKEEPER_BIN", program);
-    Ok(command)
 }
 
 /// Generates or uses a profile. With a target named, build scripts and macros are left alone.
 fn compile(
-    mut command: Command,
+    command: Cmd<'_>,
     host: &str,
     folder: &Path,
     (verb, path): (&str, &Path),
@@ -90,8 +83,8 @@ fn compile(
     {
         flags.push(format!("--remap-path-prefix={}={name}", local.display()));
     }
-    command.env("CARGO_TARGET_DIR", folder).env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f"));
-    done(&mut command, "cargo rustc")?;
+    let flags = flags.join("\x1f");
+    command.env("CARGO_TARGET_DIR", folder).env("CARGO_ENCODED_RUSTFLAGS", flags).run()?;
     Ok(folder.join(host).join(PROFILE).join("oxkeeper"))
 }
 
@@ -101,12 +94,12 @@ fn cargo_home() -> Result<PathBuf> {
 }
 
 /// `llvm-profdata` has to be of the compiler's own LLVM.
-fn merger(host: &str) -> Result<PathBuf> {
-    let tools = Path::new(&rustc_print("sysroot")?).join("lib/rustlib").join(host).join("bin");
-    let merger = tools.join("llvm-profdata");
+fn merger(sh: &Shell, host: &str) -> Result<PathBuf> {
+    let sysroot = cmd!(sh, "rustc --print sysroot").read()?;
+    let merger = Path::new(&sysroot).join("lib/rustlib").join(host).join("bin/llvm-profdata");
     if !merger.exists() {
         // If it fails, the error below explains what to do.
-        let _ = Command::new("rustup").args(["component", "add", "llvm-tools"]).status();
+        let _ = cmd!(sh, "rustup component add llvm-tools").run();
     }
     ensure!(
         merger.exists(),
@@ -114,13 +107,6 @@ fn merger(host: &str) -> Result<PathBuf> {
         merger.display()
     );
     Ok(merger)
-}
-
-fn rustc_print(what: &str) -> Result<String> {
-    let output = Command::new("rustc").args(["--print", what]).output();
-    let output = output.context("cannot run rustc")?;
-    ensure!(output.status.success(), "rustc does not tell its {what}");
-    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
 fn modified(path: &Path) -> Option<SystemTime> {

@@ -1,10 +1,7 @@
-//! `cargo xtask release` and `cargo xtask recurring`: recorded runs on the distributed program.
+//! `cargo xtask release` and `cargo xtask recurring`: lists of jobs on the distributed program.
 
-mod inputs;
 mod jobs;
-pub mod pages;
 mod program;
-mod quotes;
 mod results;
 mod runner;
 #[cfg(test)]
@@ -26,42 +23,55 @@ pub struct Args {
     /// Only the jobs whose names begin with one of these, such as `long-,dist-`.
     #[arg(long, value_name = "PREFIX", value_delimiter = ',')]
     only: Vec<String>,
-    /// Also run the gate's jobs that have passed on this code. Recurring jobs always run.
+    /// Also run the gate's jobs that have passed on this commit, except `build`. Recurring jobs
+    /// always run.
     #[arg(long)]
     again: bool,
-    /// Run nothing; show the status of the jobs.
+    /// Run nothing; show the results of this commit.
     #[arg(long, conflicts_with = "again")]
     list: bool,
     /// As --list, with exit code 1 unless every job has passed or was measured.
     #[arg(long, conflicts_with_all = ["again", "list", "only"])]
     check: bool,
-    /// Build the program and copy it to OXKEEPER_BIN: the job `build`.
+    /// Build the program that the other jobs test: the job `build`.
     #[arg(long, hide = true, exclusive = true)]
     build_program: bool,
 }
 
 /// Exit code 1 unless every selected job has passed or was measured.
 pub fn run(args: &Args, tier: Tier) -> Result<ExitCode> {
-    let runner = Runner::new(workspace_root(), target_dir().join("gate"))?;
+    let runner = Runner::new(&workspace_root(), &target_dir().join("gate"))?;
     if args.build_program {
-        return runner.build_program().map(|()| ExitCode::SUCCESS);
+        program::build(&runner.program())?;
+        return Ok(ExitCode::SUCCESS);
     }
     let all = jobs::all(&workspace_root())?;
     let jobs = select(&all, tier, &args.only)?;
-    for job in jobs.iter().filter(|_| !args.list && !args.check) {
-        runner.run_if_due(job, args.again)?;
+    if args.check {
+        runner.check_checkout()?;
+    } else if !args.list {
+        for job in &jobs {
+            runner.run_if_due(job, args.again)?;
+        }
     }
-    let results = results::read(&workspace_root())?;
-    let mut statuses = Vec::new();
-    for job in &jobs {
-        let status = runner.status(job)?;
-        let commit = results.get(&job.name).map_or("", |record| &record.commit);
-        println!("{:28} {commit:8}  {status}", job.name);
-        statuses.push(status);
+    let has_passed = report(&runner, &jobs)?;
+    Ok(if has_passed || args.list { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Prints the results, and returns whether all jobs have passed.
+fn report(runner: &Runner, jobs: &[&Job]) -> Result<bool> {
+    println!("The results and logs are in {}", runner.folder().display());
+    let mut passed = 0;
+    for job in jobs {
+        let attempts = runner.attempts(job)?;
+        println!("{:28} {}", job.name, attempts.describe(job));
+        for line in attempts.summary() {
+            println!("    {line}");
+        }
+        passed += usize::from(attempts.status() == Status::Passed);
     }
-    println!("{}", pages::totals(&statuses));
-    let is_good = statuses.iter().all(|status| matches!(status, Status::Passed | Status::Measured));
-    Ok(if is_good || args.list { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    println!("{passed} of {} jobs have passed or were measured", jobs.len());
+    Ok(passed == jobs.len())
 }
 
 /// A prefix selects jobs of `tier`, or of the other tier if only that has such jobs.

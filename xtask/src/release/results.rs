@@ -1,97 +1,81 @@
-//! The last result of each job.
+//! How the runs of one job on one commit have ended.
 
-use std::collections::BTreeMap;
 use std::path::Path;
-use std::{fmt, fs, io};
+use std::{fs, io};
 
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
 use super::jobs::Job;
 
-const FILE: &str = "docs/development/test-results.json";
+/// Oldest first.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct Attempts(Vec<Attempt>);
 
-/// By the name of the job.
-pub(super) type Results = BTreeMap<String, Record>;
-
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Record {
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Attempt {
     /// Why it did not pass.
     pub failure: Option<String>,
-    /// How many earlier runs with the same inputs have failed.
-    pub earlier_failures: u32,
-    pub commit: String,
-    pub inputs: String,
-    /// The checksum of the program that it used.
-    pub program: Option<String>,
-    pub date: String,
-    pub machine: String,
     pub minutes: u64,
-    pub figures: BTreeMap<String, String>,
-    /// Its standard output, if a page shows that.
-    pub report: Option<String>,
-}
-
-impl Record {
-    /// A job that passes only in a later attempt has failed: a rare lost write looks like that.
-    pub fn has_failed(&self) -> bool {
-        self.failure.is_some() || self.earlier_failures > 0
-    }
+    /// The lines of its output that [`Job::summary`] asks for.
+    pub summary: Vec<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     NotRun,
-    Outdated,
     Failed,
     Passed,
-    /// A benchmark ran to its end.
-    Measured,
 }
 
-impl Status {
-    /// The status of a result, whether or not it is outdated.
-    pub fn of(job: &Job, record: &Record) -> Status {
-        if record.has_failed() {
+impl Attempts {
+    pub fn read(file: &Path) -> Result<Self> {
+        let bytes = match fs::read(file) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
+            bytes => bytes.with_context(|| format!("cannot read {}", file.display()))?,
+        };
+        serde_json::from_slice(&bytes).with_context(|| format!("{} is damaged", file.display()))
+    }
+
+    /// A full disk or an interruption leaves the earlier attempts in the file.
+    pub fn add(file: &Path, attempt: Attempt) -> Result<Self> {
+        let mut attempts = Self::read(file)?;
+        attempts.0.push(attempt);
+        let new = file.with_extension("new");
+        fs::write(&new, serde_json::to_string_pretty(&attempts)?)
+            .and_then(|()| fs::rename(&new, file))
+            .with_context(|| format!("cannot write {}", file.display()))?;
+        Ok(attempts)
+    }
+
+    /// A job that passes only in a later attempt has failed: a rare lost write looks like that.
+    pub fn status(&self) -> Status {
+        if self.0.is_empty() {
+            Status::NotRun
+        } else if self.failures() > 0 {
             Status::Failed
-        } else if job.is_benchmark() {
-            Status::Measured
         } else {
             Status::Passed
         }
     }
-}
 
-impl fmt::Display for Status {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Status::NotRun => "not run",
-            Status::Outdated => "outdated by a change of the inputs or the program",
-            Status::Failed => "FAILED",
-            Status::Passed => "passed",
-            Status::Measured => "measured",
-        })
+    /// Such as `passed, 12 min`.
+    pub fn describe(&self, job: &Job) -> String {
+        let Some(last) = self.0.last() else { return "not run".to_owned() };
+        let outcome = match (&last.failure, self.failures()) {
+            (Some(why), _) => format!("FAILED ({why})"),
+            (None, 0) if job.is_benchmark() => "measured".to_owned(),
+            (None, 0) => "passed".to_owned(),
+            (None, failures) => format!("FAILED (flaky: in {failures} of {} runs)", self.0.len()),
+        };
+        format!("{outcome}, {} min", last.minutes)
     }
-}
 
-pub(super) fn read(root: &Path) -> Result<Results> {
-    match fs::read(root.join(FILE)) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Results::new()),
-        bytes => serde_json::from_slice(&bytes.with_context(|| format!("cannot read {FILE}"))?)
-            .with_context(|| format!("{FILE} is damaged; restore it with git checkout")),
+    pub fn summary(&self) -> &[String] {
+        self.0.last().map_or(&[], |last| &last.summary)
     }
-}
 
-pub(super) fn write(root: &Path, results: &Results) -> Result<()> {
-    replace(&root.join(FILE), &(serde_json::to_string_pretty(results)? + "\n"))
-}
-
-/// A full disk or an interruption leaves the old content.
-pub(super) fn replace(file: &Path, text: &str) -> Result<()> {
-    let new = file.with_extension("new");
-    let written = fs::write(&new, text).and_then(|()| fs::rename(&new, file));
-    written.with_context(|| {
-        let _ = fs::remove_file(&new);
-        format!("cannot write {}", file.display())
-    })
+    fn failures(&self) -> usize {
+        self.0.iter().filter(|attempt| attempt.failure.is_some()).count()
+    }
 }

@@ -1,23 +1,20 @@
-//! Runs one job and records its result.
+//! Runs one job, and keeps its log and its result in a folder of the checked-out commit.
 
-use std::collections::BTreeMap;
 use std::env;
-use std::fs::{self, File};
+use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use regex_lite::Regex;
 use testkit::java::target_dir;
+use xshell::{Shell, cmd};
 
-use super::inputs::{Inputs, checksum, git};
 use super::jobs::{self, Job, Tier};
-use super::results::{self, Record, Status};
-use super::{pages, program};
-use crate::bench::machine::Machine;
-use crate::dist::done;
-use crate::process::{plain_cargo, stdout_of, without_build_settings};
+use super::results::{Attempt, Attempts, Status};
+use crate::process::{BUILD_SETTINGS, plain_cargo};
+use crate::test::skipped_tests;
 
 /// More than any job needs on a slow machine.
 const JOB_TIMEOUT: &str = "3h";
@@ -27,206 +24,183 @@ const SUPERVISOR: &str =
     r#"setsid env --default-signal "$@" & trap "pkill -KILL -s $!" EXIT; wait $!"#;
 
 pub(super) struct Runner {
-    root: PathBuf,
-    /// For the program, the logs and the lock.
-    folder: PathBuf,
+    /// In the checkout.
+    sh: Shell,
+    commit: String,
+    /// Has the lock, and a folder for each commit.
+    gate: PathBuf,
 }
 
 impl Runner {
-    pub fn new(root: PathBuf, folder: PathBuf) -> Result<Self> {
-        fs::create_dir_all(&folder)
-            .with_context(|| format!("cannot create {}", folder.display()))?;
-        Ok(Runner { root, folder })
+    pub fn new(root: &Path, gate: &Path) -> Result<Self> {
+        let sh = Shell::new()?;
+        sh.change_dir(root);
+        let runner = Runner { commit: head(&sh)?, sh, gate: gate.to_owned() };
+        runner.sh.create_dir(runner.folder())?;
+        Ok(runner)
     }
 
-    pub fn status(&self, job: &Job) -> Result<Status> {
-        let results = results::read(&self.root)?;
-        let built = results.get(jobs::BUILD).map(|build| &build.program);
-        let Some(record) = results.get(&job.name) else {
-            return Ok(Status::NotRun);
-        };
-        if job.tier == Tier::Gate {
-            let inputs = Inputs::of(job, &self.root)?;
-            let has_other_program = job.uses_program && built != Some(&record.program);
-            if inputs.hash != record.inputs || !inputs.uncommitted.is_empty() || has_other_program {
-                return Ok(Status::Outdated);
-            }
-        }
-        Ok(Status::of(job, record))
+    pub fn folder(&self) -> PathBuf {
+        self.gate.join(&self.commit)
+    }
+
+    pub fn program(&self) -> PathBuf {
+        self.folder().join("oxkeeper")
+    }
+
+    pub fn attempts(&self, job: &Job) -> Result<Attempts> {
+        Attempts::read(&self.path(job, "json"))
+    }
+
+    /// Fails unless the files of the checkout are those of the commit.
+    pub fn check_checkout(&self) -> Result<()> {
+        ensure!(head(&self.sh)? == self.commit, "the checkout has left commit {}", self.commit);
+        let changes =
+            cmd!(self.sh, "git --no-optional-locks status --porcelain --untracked-files=all")
+                .read()?;
+        ensure!(
+            changes.is_empty(),
+            "results belong to a commit; commit or stash these changes:\n{changes}"
+        );
+        Ok(())
     }
 
     /// A recurring job is always due.
     pub fn run_if_due(&self, job: &Job, again: bool) -> Result<()> {
         // Each job is sized for the whole machine. Beside another, its servers miss their timeouts.
-        let machine = self.create("machine", "lock")?;
+        let machine = create(&self.gate.join("machine.lock"))?;
         if machine.try_lock().is_err() {
             println!("{}: waiting for the job of another process", job.name);
             machine.lock()?;
         }
+        self.check_checkout()?;
         if job.name == jobs::BUILD {
-            return self.provide_program(again);
+            return self.provide_program();
         }
-        if !again && job.tier == Tier::Gate && self.status(job)? == Status::Passed {
+        if !again && job.tier == Tier::Gate && self.has_passed(job)? {
             return Ok(());
         }
         if job.uses_program {
-            self.provide_program(false)?;
-            stdout_of(&mut Command::new(self.root.join("interop/setup.sh")))?;
+            self.provide_program()?;
+            let setup = self.sh.current_dir().join("interop/setup.sh");
+            cmd!(self.sh, "{setup}").quiet().ignore_stdout().run()?;
         }
         self.run(job)
     }
 
-    fn program(&self) -> PathBuf {
-        self.folder.join("oxkeeper")
+    fn has_passed(&self, job: &Job) -> Result<bool> {
+        Ok(self.attempts(job)?.status() == Status::Passed)
     }
 
-    fn provide_program(&self, again: bool) -> Result<()> {
+    /// A commit is built only once, because no two training runs give the same program.
+    fn provide_program(&self) -> Result<()> {
         let build = jobs::build();
-        if !again && self.status(&build)? == Status::Passed {
-            let record = &results::read(&self.root)?[jobs::BUILD];
-            if self.restore_program(record)? {
-                return Ok(());
-            }
-            println!("build: this machine gives another program, which outdates the results");
+        if !self.has_passed(&build)? {
+            self.run(&build)?;
         }
-        self.run(&build)?;
-        ensure!(self.status(&build)? == Status::Passed, "the other jobs need the program");
+        ensure!(self.has_passed(&build)?, "the job `build` has failed, and the others need it");
+        ensure!(
+            self.program().is_file(),
+            "the tested program is gone; remove {} to start over",
+            self.folder().display()
+        );
         Ok(())
     }
 
-    /// Reproduces the program of the recorded build, unless it is there. False if it differs.
-    fn restore_program(&self, build: &Record) -> Result<bool> {
-        let is_there = || checksum(&self.program()).ok() == build.program;
-        if !is_there() {
-            println!("build: reproducing the program of commit {}", build.commit);
-            program::reproduce(&self.root, &build.commit, &self.program())?;
-        }
-        Ok(is_there())
-    }
-
-    pub fn build_program(&self) -> Result<()> {
-        program::build(&self.root, &self.program())
-    }
-
     fn run(&self, job: &Job) -> Result<()> {
-        let inputs = Inputs::of(job, &self.root)?;
-        ensure!(
-            inputs.uncommitted.is_empty(),
-            "{}: a result is recorded with its commit; commit or stash these first:\n{}",
-            job.name,
-            inputs.uncommitted
-        );
-        let commit = stdout_of(git(&self.root).args(["rev-parse", "--short=8", "HEAD"]))?;
-        println!("{}: running; the log is {}", job.name, self.path(&job.name, "log").display());
+        let log = self.path(job, "log");
+        println!("{}: running; the log is {}", job.name, log.display());
         let mut command = self.command(job)?;
         let start = Instant::now();
         let status = command.status().context("cannot run bash")?;
-        let (report, log) = (self.read(job, "out")?, self.read(job, "log")?);
-        let outcome = (|| {
-            ensure!(status.success(), "{status}");
-            ensure!(Inputs::of(job, &self.root)? == inputs, "its inputs changed while it ran");
-            figures(job, &format!("{log}\n{report}"))
-        })();
-        let Machine { processor, processors, memory_gib, system, date, .. } = Machine::here();
-        let record = Record {
-            failure: outcome.as_ref().err().map(ToString::to_string),
-            earlier_failures: 0,
-            commit: commit.trim().to_owned(),
-            inputs: inputs.hash,
-            program: checksum(&self.program()).ok().filter(|_| job.uses_program),
-            date,
-            machine: format!("{processor}, {processors} cores, {memory_gib} GiB, {system}"),
-            minutes: start.elapsed().as_secs().div_ceil(60),
-            report: (job.section.is_some() && outcome.is_ok()).then_some(report),
-            figures: outcome.unwrap_or_default(),
+        let minutes = start.elapsed().as_secs().div_ceil(60);
+        let attempt = match self.judge(job, status) {
+            Ok(summary) => Attempt { failure: None, minutes, summary },
+            Err(why) => Attempt { failure: Some(why.to_string()), minutes, summary: Vec::new() },
         };
-        self.record(job, record)
+        let has_failed = attempt.failure.is_some();
+        let attempts = Attempts::add(&self.path(job, "json"), attempt)?;
+        println!("{}: {}", job.name, attempts.describe(job));
+        if has_failed {
+            self.sh.copy_file(log, self.path(job, "failed.log"))?;
+        }
+        Ok(())
+    }
+
+    /// The summary of a job that has run whole and passed.
+    fn judge(&self, job: &Job, status: ExitStatus) -> Result<Vec<String>> {
+        ensure!(status.success(), "{status}");
+        self.check_checkout().context("the checkout changed while it ran")?;
+        let mut output = self.sh.read_binary_file(self.path(job, "log"))?;
+        if job.is_benchmark() {
+            output.push(b'\n');
+            output.extend(self.sh.read_binary_file(self.path(job, "md"))?);
+        }
+        let output = String::from_utf8_lossy(&output);
+        ensure!(skipped_tests(&output).is_empty(), "a test was skipped");
+        let mut summary = Vec::new();
+        for pattern in &job.summary {
+            let regex = Regex::new(pattern)?;
+            let line = output.lines().rfind(|line| regex.is_match(line));
+            let line =
+                line.with_context(|| format!("no line of its output matches '{pattern}'"))?;
+            summary.push(line.trim().to_owned());
+        }
+        summary.dedup();
+        Ok(summary)
     }
 
     fn command(&self, job: &Job) -> Result<Command> {
-        let mut command = Command::new("bash");
-        command.args([
-            "-c",
-            SUPERVISOR,
-            "release",
-            "timeout",
-            "--kill-after=10",
-            JOB_TIMEOUT,
-            "bash",
-            "-c",
-        ]);
-        command.arg(job.command.replace(jobs::XTASK, "\"$0\""));
-        if job.command.contains(jobs::XTASK) {
-            command.arg(optimized_xtask(&self.folder)?);
-        }
+        let script = job.command.replace(jobs::XTASK, "\"$0\"");
+        let xtask =
+            if job.command.contains(jobs::XTASK) { Some(self.optimized_xtask()?) } else { None };
+        let limited = ["timeout", "--kill-after=10", JOB_TIMEOUT];
+        let mut command = Command::from(cmd!(
+            self.sh,
+            "bash -c {SUPERVISOR} release {limited...} bash -c {script} {xtask...}"
+        ));
         // Such variables shorten checks, or select other servers.
-        for (name, _) in
-            env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("OXKEEPER_"))
-        {
-            command.env_remove(name);
+        for (name, _) in env::vars_os() {
+            if name.to_string_lossy().starts_with("OXKEEPER_") {
+                command.env_remove(name);
+            }
         }
-        // The tests share the developer's build.
+        // The long tests share the developer's build.
         if !job.command.starts_with(jobs::LONG) {
-            without_build_settings(&mut command);
+            for name in BUILD_SETTINGS {
+                command.env_remove(name);
+            }
         }
         if job.uses_program {
             command.env("OXKEEPER_BIN", self.program());
         }
-        let (log, report) = (self.create(&job.name, "log")?, self.create(&job.name, "out")?);
-        command.stdout(if job.section.is_some() { report } else { log.try_clone()? }).stderr(log);
-        command.env("OXKEEPER_REQUIRE_PEERS", "1").stdin(Stdio::null()).current_dir(&self.root);
+        let log = create(&self.path(job, "log"))?;
+        // A benchmark prints its tables on standard output, and its progress on standard error.
+        let stdout =
+            if job.is_benchmark() { create(&self.path(job, "md"))? } else { log.try_clone()? };
+        command.env("OXKEEPER_REQUIRE_PEERS", "1").stdin(Stdio::null()).stdout(stdout).stderr(log);
         Ok(command)
     }
 
-    fn record(&self, job: &Job, mut record: Record) -> Result<()> {
-        let mut results = results::read(&self.root)?;
-        if let Some(last) = results.get(&job.name).filter(|last| last.inputs == record.inputs) {
-            record.earlier_failures = last.earlier_failures + u32::from(last.failure.is_some());
+    /// A link of its own, because jobs start their program again, which a later build would remove.
+    fn optimized_xtask(&self) -> Result<PathBuf> {
+        let link = self.folder().join("xtask");
+        if !link.exists() {
+            plain_cargo(&self.sh, "build --quiet --locked --release -p xtask").run()?;
+            self.sh.hard_link(target_dir().join("release/xtask"), &link)?;
         }
-        if record.failure.is_some() {
-            fs::copy(self.path(&job.name, "log"), self.path(&job.name, "failed.log"))?;
-        }
-        println!("{}: {}, {} min", job.name, pages::outcome(job, &record), record.minutes);
-        results.insert(job.name.clone(), record);
-        results::write(&self.root, &results)?;
-        pages::write(&self.root)
+        Ok(link)
     }
 
-    fn path(&self, name: &str, extension: &str) -> PathBuf {
-        self.folder.join(format!("{name}.{extension}"))
-    }
-
-    fn create(&self, name: &str, extension: &str) -> Result<File> {
-        let path = self.path(name, extension);
-        File::create(&path).with_context(|| format!("cannot create {}", path.display()))
-    }
-
-    fn read(&self, job: &Job, extension: &str) -> Result<String> {
-        Ok(String::from_utf8_lossy(&fs::read(self.path(&job.name, extension))?).into_owned())
+    fn path(&self, job: &Job, extension: &str) -> PathBuf {
+        self.folder().join(format!("{}.{extension}", job.name))
     }
 }
 
-/// A link of its own, because jobs start their program again, which a later build would remove.
-fn optimized_xtask(folder: &Path) -> Result<PathBuf> {
-    done(
-        plain_cargo().args(["build", "--quiet", "--locked", "--release", "-p", "xtask"]),
-        "cargo build",
-    )?;
-    let built = target_dir().join("release/xtask");
-    let link = folder.join(format!("xtask-{}", checksum(&built)?));
-    match fs::hard_link(built, &link) {
-        Err(error) if !link.exists() => Err(error.into()),
-        _ => Ok(link),
-    }
+fn head(sh: &Shell) -> Result<String> {
+    Ok(cmd!(sh, "git rev-parse HEAD").read()?)
 }
 
-/// Fails if the output shows that a part did not run.
-fn figures(job: &Job, output: &str) -> Result<BTreeMap<String, String>> {
-    ensure!(crate::test::skipped_tests(output).is_empty(), "a test was skipped");
-    let find = |(name, pattern): &(String, &str)| {
-        let last = Regex::new(pattern)?.captures_iter(output).last();
-        let found = last.with_context(|| format!("its output lacks the figure '{name}'"))?;
-        Ok((name.clone(), found[1].to_owned()))
-    };
-    job.figures.iter().map(find).collect()
+fn create(path: &Path) -> Result<File> {
+    File::create(path).with_context(|| format!("cannot create {}", path.display()))
 }

@@ -8,8 +8,7 @@ use anyhow::{Context, Result};
 use tempfile::NamedTempFile;
 use testkit::java::{target_dir, workspace_root};
 
-use crate::dist::done;
-use crate::process::{plain_cargo, stdout_of};
+use crate::process::{plain_cargo, shell, stdout_of};
 
 const VERSION: &str = "0.9.132";
 
@@ -68,18 +67,11 @@ fn install() -> Result<PathBuf> {
             return Ok(program);
         }
     }
-    let mut cargo = plain_cargo();
-    cargo.args([
-        "install",
-        "--locked",
-        "--force",
-        "--debug",
-        "cargo-nextest",
-        "--version",
-        VERSION,
-    ]);
-    cargo.args(["--no-default-features", "--features=default-no-update", "--root"]).arg(&folder);
-    done(cargo.env("CARGO_PROFILE_DEV_DEBUG", "0"), "cargo install cargo-nextest")?;
+    plain_cargo(&shell()?, "install --locked --force --debug cargo-nextest --no-default-features")
+        .args(["--features=default-no-update", "--version", VERSION, "--root"])
+        .arg(&folder)
+        .env("CARGO_PROFILE_DEV_DEBUG", "0")
+        .run()?;
     Ok(program)
 }
 

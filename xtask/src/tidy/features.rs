@@ -3,16 +3,17 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use xshell::Shell;
 
 use super::metadata::Package;
-use crate::process::{plain_cargo, stdout_of};
+use crate::process::plain_cargo;
 
 /// The dependencies that get other features when one package is tested alone.
-pub fn check(packages: &[Package]) -> Result<Vec<String>> {
-    let shared = variants("--workspace")?;
+pub fn check(sh: &Shell, packages: &[Package]) -> Result<Vec<String>> {
+    let shared = variants(sh, "--workspace")?;
     let mut breaches = Vec::new();
     for Package { name, .. } in packages.iter().filter(|package| package.is_ours()) {
-        for variant in variants(&format!("--package={name}"))?.difference(&shared) {
+        for variant in variants(sh, &format!("--package={name}"))?.difference(&shared) {
             breaches.push(format!(
                 "{name}: compiles {variant} again; list it in crates/test/workspace-hack with the \
                  features of `cargo tree --workspace -f '{{p}} {{f}}'`, and make that crate a \
@@ -24,9 +25,8 @@ pub fn check(packages: &[Package]) -> Result<Vec<String>> {
 }
 
 /// Each package that the selected tests need, with its features.
-fn variants(selection: &str) -> Result<BTreeSet<String>> {
-    let mut tree = plain_cargo();
-    tree.args(["tree", "--locked", "--prefix=none", "--color=never", "--format={p} [{f}]"]);
-    let text = stdout_of(tree.arg(selection))?;
+fn variants(sh: &Shell, selection: &str) -> Result<BTreeSet<String>> {
+    let tree = plain_cargo(sh, "tree --locked --prefix=none --color=never");
+    let text = tree.args(["--format={p} [{f}]", selection]).read()?;
     Ok(text.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect())
 }

@@ -1,8 +1,10 @@
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::Result;
 use serde::Deserialize;
+use xshell::Shell;
+
+use crate::process::cargo;
 
 /// A package as `cargo metadata` reports it.
 #[derive(Debug, Deserialize)]
@@ -57,13 +59,7 @@ struct Metadata {
 }
 
 /// All packages of the lock file.
-pub fn read(root: &Path) -> Result<Vec<Package>> {
-    let output = Command::new(crate::cargo_program())
-        .args(["metadata", "--format-version", "1"])
-        .current_dir(root)
-        .output()
-        .context("cannot run cargo metadata")?;
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let metadata: Metadata = serde_json::from_slice(&output.stdout)?;
-    Ok(metadata.packages)
+pub fn read(sh: &Shell) -> Result<Vec<Package>> {
+    let json = cargo(sh, "metadata --format-version 1").read()?;
+    Ok(serde_json::from_str::<Metadata>(&json)?.packages)
 }

@@ -12,15 +12,16 @@ use std::process::ExitCode;
 use anyhow::Result;
 use testkit::java::workspace_root;
 
+use crate::process::shell;
+
 /// Checks all rules and prints every violation; exit code 1 when there is one.
 pub fn run() -> Result<ExitCode> {
-    let root = workspace_root();
-    let packages = metadata::read(&root)?;
+    let (sh, root) = (shell()?, workspace_root());
+    let packages = metadata::read(&sh)?;
     let mut breaches = layers::check(&root, &packages);
-    breaches.extend(features::check(&packages)?);
-    breaches.extend(sources::check(&root)?);
+    breaches.extend(features::check(&sh, &packages)?);
+    breaches.extend(sources::check(&sh)?);
     breaches.extend(crate::docs::check(&root));
-    breaches.extend(crate::release::pages::check(&root)?);
     for breach in &breaches {
         println!("tidy: {breach}");
     }

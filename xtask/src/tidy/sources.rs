@@ -1,9 +1,7 @@
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::Path;
-use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::Result;
+use xshell::{Shell, cmd};
 
 use super::layers::SANS_IO;
 use super::{server_layers, test_programs};
@@ -38,12 +36,13 @@ const MACHINE_PATHS: &[&str] =
     &[concat!("/wo", "rk/"), concat!("/ro", "ot/"), concat!("/ho", "me/")];
 
 /// Violations in the files of the checkout.
-pub fn check(root: &Path) -> Result<Vec<String>> {
+pub fn check(sh: &Shell) -> Result<Vec<String>> {
     let mut breaches = Vec::new();
     let mut texts = BTreeMap::new();
-    for file in files(root)? {
+    let files = cmd!(sh, "git ls-files --cached --others --exclude-standard").read()?;
+    for file in files.lines().map(str::to_owned) {
         // A listed file may be missing while it is being moved.
-        let Ok(text) = fs::read_to_string(root.join(&file)) else { continue };
+        let Ok(text) = sh.read_file(&file) else { continue };
         if file.ends_with(".rs") {
             breaches.extend(check_source(&file, &text));
         } else if file.ends_with(".md") || file.starts_with("docs/") {
@@ -108,17 +107,6 @@ fn find_grouped_hash_imports(file: &str, text: &str) -> Vec<String> {
 fn without_comments(text: &str) -> String {
     let code = |line: &str| if line.trim_start().starts_with("//") { "" } else { line }.to_owned();
     text.lines().map(code).collect::<Vec<_>>().join("\n")
-}
-
-/// The files that git knows or would add.
-fn files(root: &Path) -> Result<Vec<String>> {
-    let output = Command::new("git")
-        .args(["ls-files", "--cached", "--others", "--exclude-standard"])
-        .current_dir(root)
-        .output()
-        .context("cannot run git ls-files")?;
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    Ok(String::from_utf8(output.stdout)?.lines().map(str::to_owned).collect())
 }
 
 #[cfg(test)]

@@ -3,17 +3,17 @@
 mod stored_data;
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::Duration;
 use std::{fs, thread};
 
 use anyhow::{Context, Result, ensure};
 use conformance::workload;
 use testkit::ensemble::Ensemble;
-use testkit::java::{ServerKind, ox_binary, target_dir, workspace_root};
+use testkit::java::{ServerKind, ox_binary, target_dir};
+use xshell::cmd;
 
-use crate::dist::done;
-use crate::process::{plain_cargo, stdout_of};
+use crate::process::{plain_cargo, shell};
 
 struct Release {
     commit: &'static str,
@@ -52,22 +52,18 @@ fn build(commit: &str) -> Result<PathBuf> {
     if program.exists() {
         return Ok(program);
     }
+    let sh = shell()?;
     if !source.exists() {
-        stdout_of(
-            Command::new("git").args(["clone", "--shared"]).arg(workspace_root()).arg(&source),
-        )?;
+        cmd!(sh, "git clone --quiet --shared . {source}").run()?;
     }
-    stdout_of(Command::new("git").args(["checkout", commit]).current_dir(&source)).with_context(
-        || {
-            format!(
-                "no release {commit}: run git fetch --unshallow, and remove {}",
-                source.display()
-            )
-        },
-    )?;
-    let mut cargo = plain_cargo();
-    cargo.args(["build", "--locked", "-p", "oxkeeper", "--target-dir=target"]).current_dir(&source);
-    done(cargo.env("CARGO_PROFILE_DEV_DEBUG", "0").env("CARGO_INCREMENTAL", "0"), "cargo build")?;
+    sh.change_dir(&source);
+    cmd!(sh, "git checkout --quiet {commit}").run().with_context(|| {
+        format!("no release {commit}: run git fetch --unshallow, and remove {}", source.display())
+    })?;
+    plain_cargo(&sh, "build --locked -p oxkeeper --target-dir=target")
+        .env("CARGO_PROFILE_DEV_DEBUG", "0")
+        .env("CARGO_INCREMENTAL", "0")
+        .run()?;
     fs::rename(source.join("target/debug/oxkeeper"), &program)?;
     Ok(program)
 }

@@ -2,13 +2,13 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use tempfile::TempDir;
+use xshell::{Shell, cmd};
 
 use super::optional::run_or_skip;
-use super::{VERSION, copy, done};
+use super::{ANONYMOUS, VERSION};
 
 const MAINTAINER_SCRIPTS: [&str; 4] = ["preinst", "postinst", "prerm", "postrm"];
 
@@ -16,39 +16,32 @@ const MAINTAINER_SCRIPTS: [&str; 4] = ["preinst", "postinst", "prerm", "postrm"]
 mod tests;
 
 /// Makes the package from the `files` of [`super::layout`], and returns its path.
-pub fn pack(root: &Path, files: &Path, out: &Path, processor: &str) -> Result<PathBuf> {
+pub fn pack(sh: &Shell, files: &Path, out: &Path, processor: &str) -> Result<PathBuf> {
     let architecture = architecture(processor)?;
-    let temp = TempDir::new().context("cannot make a temporary folder")?;
-    let sources = root.join("packaging/deb");
+    let temp = TempDir::new()?;
     let control = temp.path().join("control");
     describe(&control, architecture)?;
     for script in MAINTAINER_SCRIPTS {
-        copy(&sources.join(script), &control.join(script))?;
+        sh.copy_file(Path::new("packaging/deb").join(script), &control)?;
     }
 
-    fs::write(temp.path().join("debian-binary"), "2.0\n")?;
+    let _in_temp = sh.push_dir(temp.path());
+    sh.write_file("debian-binary", "2.0\n")?;
     for (part, archive) in [(files, "data.tar.gz"), (control.as_path(), "control.tar.gz")] {
-        let mut tar = Command::new("tar");
-        tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner"]);
-        // Whatever the umask of the checkout was.
-        tar.args(["--mode=u=rwX,go=rX", "-czf"]).arg(temp.path().join(archive));
-        done(tar.arg("-C").arg(part).arg("."), "tar")?;
+        // The modes must not depend on the umask of the checkout.
+        cmd!(sh, "tar {ANONYMOUS...} --mode=u=rwX,go=rX -czf {archive} -C {part} .").run()?;
     }
     let package = out.join(format!("oxkeeper_{VERSION}_{architecture}.deb"));
-    if package.exists() {
-        fs::remove_file(&package)?;
-    }
-    let mut ar = Command::new("ar");
-    ar.arg("rcDS").arg(std::path::absolute(&package)?).current_dir(temp.path());
+    sh.remove_path(&package)?;
     // The order is part of the format.
-    done(ar.args(["debian-binary", "control.tar.gz", "data.tar.gz"]), "ar (of binutils)")?;
+    cmd!(sh, "ar rcDS {package} debian-binary control.tar.gz data.tar.gz").run()?;
     Ok(package)
 }
 
 /// Installs, upgrades and purges the package on three hosts made of namespaces.
-pub fn check_under_systemd(root: &Path, package: &Path) -> Result<()> {
-    let mut script = Command::new(root.join("packaging/deb/tests/run.sh"));
-    run_or_skip(script.arg(package), "the test of the Debian package under systemd").map(drop)
+pub fn check_under_systemd(sh: &Shell, package: &Path) -> Result<()> {
+    let script = cmd!(sh, "packaging/deb/tests/run.sh {package}");
+    run_or_skip(script, "the test of the Debian package under systemd").map(drop)
 }
 
 /// The name of a processor in Debian and in container images.

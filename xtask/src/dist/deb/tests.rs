@@ -1,6 +1,7 @@
 //! The maintainer scripts under dpkg, in a root directory of their own.
 
 use std::os::unix::fs::PermissionsExt;
+use std::process::Command;
 
 use super::*;
 use crate::dist::layout::{CONF, SAMPLES, SETUP};

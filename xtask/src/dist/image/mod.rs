@@ -5,14 +5,14 @@ mod dockerfile;
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use xshell::{Shell, cmd};
 
 use super::optional::run_or_skip;
-use super::{VERSION, deb, done};
+use super::{ANONYMOUS, VERSION, deb};
 
 pub struct Image {
     pub archive: PathBuf,
@@ -21,30 +21,30 @@ pub struct Image {
 
 impl Image {
     /// Unpacks it and runs it as compose files do.
-    pub fn check(&self, root: &Path) -> Result<()> {
-        let mut script = Command::new(root.join("interop/deploy/run.sh"));
-        run_or_skip(script.arg("image").arg(&self.archive), "the test of the image").map(drop)
+    pub fn check(&self, sh: &Shell) -> Result<()> {
+        let archive = &self.archive;
+        run_or_skip(cmd!(sh, "interop/deploy/run.sh image {archive}"), "the test of the image")
+            .map(drop)
     }
 }
 
 /// Writes an OCI archive that `docker load` reads too. `None` if this machine lacks its programs.
-pub fn pack(root: &Path, distribution: &Path, out: &Path) -> Result<Option<Image>> {
-    let text = fs::read_to_string(root.join("Dockerfile")).context("cannot read Dockerfile")?;
+pub fn pack(sh: &Shell, distribution: &Path, out: &Path) -> Result<Option<Image>> {
+    let text = sh.read_file("Dockerfile")?;
     let config = dockerfile::configuration(&text).context("Dockerfile")?;
     let temp = TempDir::new().context("cannot make a temporary folder")?;
     let (files, layout) = (temp.path().join("files"), temp.path().join("layout"));
-    let mut assemble = Command::new(root.join("deploy/image/assemble.sh"));
-    if !run_or_skip(assemble.arg(distribution).arg(&files), "the image")? {
+    if !run_or_skip(cmd!(sh, "deploy/image/assemble.sh {distribution} {files}"), "the image")? {
         return Ok(None);
     }
     fs::create_dir_all(layout.join("blobs/sha256"))?;
     let scratch = temp.path().join("blob");
-    tar(&files, &scratch)?;
+    tar(sh, &files, &scratch)?;
     let unpacked_bytes = fs::metadata(&scratch)?.len();
-    let layer = store(&layout, &scratch, "layer.v1.tar")?;
+    let layer = store(sh, &layout, &scratch, "layer.v1.tar")?;
     let store_json = |value: Value, kind| {
         fs::write(&scratch, value.to_string())?;
-        store(&layout, &scratch, kind)
+        store(sh, &layout, &scratch, kind)
     };
     let architecture = deb::architecture(std::env::consts::ARCH)?;
     let rootfs = json!({ "type": "layers", "diff_ids": [layer["digest"]] });
@@ -73,24 +73,22 @@ pub fn pack(root: &Path, distribution: &Path, out: &Path) -> Result<Option<Image
         fs::write(layout.join(file), content.to_string())?;
     }
     let archive = out.join(format!("oxkeeper-{VERSION}-image-{architecture}.tar"));
-    tar(&layout, &archive)?;
+    tar(sh, &layout, &archive)?;
     Ok(Some(Image { archive, unpacked_bytes }))
 }
 
 /// The same files give the same bytes.
-fn tar(folder: &Path, archive: &Path) -> Result<()> {
+fn tar(sh: &Shell, folder: &Path, archive: &Path) -> Result<()> {
     let entries = fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name()));
     let mut names = entries.collect::<Result<Vec<_>>>()?;
     names.sort();
-    let mut tar = Command::new("tar");
-    tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--mtime=@0", "-cf"]);
-    done(tar.arg(archive).arg("-C").arg(folder).args(names), "tar")
+    Ok(cmd!(sh, "tar {ANONYMOUS...} --mtime=@0 -cf {archive} -C {folder} {names...}").run()?)
 }
 
 /// Moves a file into the layout, and returns its descriptor.
-fn store(layout: &Path, file: &Path, kind: &str) -> Result<Value> {
-    let output = Command::new("sha256sum").arg(file).output().context("cannot run sha256sum")?;
-    let sum = String::from_utf8_lossy(output.stdout.get(..64).context("sha256sum has failed")?);
+fn store(sh: &Shell, layout: &Path, file: &Path, kind: &str) -> Result<Value> {
+    let line = cmd!(sh, "sha256sum {file}").read()?;
+    let sum = line.get(..64).context("sha256sum has printed no checksum")?;
     let size = fs::metadata(file)?.len();
     let descriptor =
         json!({ "mediaType": media_type(kind), "digest": format!("sha256:{sum}"), "size": size });

@@ -1,5 +1,7 @@
 //! `cargo xtask faults`: ensembles under load and faults for a given time.
 
+mod pauses;
+
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -35,10 +37,17 @@ pub struct Args {
     /// Count a stale read as a finding. Without --linearizable, this shows the check fail.
     #[arg(long)]
     strict: bool,
+    /// Check nothing; inject each kind of fault once, and print how long it pauses the writes.
+    #[arg(long, conflicts_with_all = ["minutes", "clients", "faults", "linearizable", "strict"])]
+    pauses: bool,
 }
 
 /// Runs one ensemble after the other; exit code 1 at the first finding.
 pub fn run(args: &Args) -> Result<ExitCode> {
+    if args.pauses {
+        pauses::run(&args.voters, &args.observers, args.seed)?;
+        return Ok(ExitCode::SUCCESS);
+    }
     let is_strict = args.strict || args.linearizable;
     let has_ours = args.voters.iter().chain(&args.observers).any(|kind| *kind == ServerKind::Ox);
     ensure!(has_ours || !is_strict, "the strict check needs an ox among --voters or --observers");
