@@ -1,13 +1,10 @@
 //! `cargo xtask differential`: the same random requests to Java and Oxkeeper, every reply compared.
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Result;
-use conformance::differential::{self, Options, ROLES, Report, Role};
+use conformance::differential::{self, Options, ROLES, Role};
 use testkit::java::ServerKind;
-
-use crate::bench::machine::Machine;
 
 /// Options of `cargo xtask differential`.
 #[derive(Debug, clap::Args)]
@@ -54,9 +51,6 @@ pub struct Args {
     /// Only print the list of intended differences, the text of docs/reference/differences.md.
     #[arg(long)]
     explain: bool,
-    /// Write what was compared, and with which result, to this file.
-    #[arg(long)]
-    record: Option<PathBuf>,
 }
 
 /// Runs the comparison; exit code 1 means unexplained differences.
@@ -82,18 +76,5 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     };
     let report = differential::run(&options, |line| eprintln!("{line}"))?;
     println!("{report}");
-    if let Some(path) = &args.record {
-        std::fs::write(path, record(&report))?;
-    }
     Ok(if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
-}
-
-/// A run as a document.
-fn record(report: &Report) -> String {
-    let machine = Machine::here();
-    let words = std::env::args().skip(1).collect::<Vec<_>>().join(" ");
-    format!(
-        "# A differential test run\n\n`cargo xtask {words}`\n\n{}, commit {}, {}.\n\n```text\n{report}\n```\n",
-        machine.date, machine.commit, machine.java
-    )
 }

@@ -1,24 +1,12 @@
-use std::fmt::Write as _;
-use std::fs;
+//! The results of `cargo xtask bench` as Markdown.
 
-use anyhow::Result;
-use testkit::java::workspace_root;
+use std::fmt::Write as _;
 
 use super::Results;
 use super::ensemble::Recovery;
 use super::load::Numbers;
 use super::ratio::Ratio;
 use super::stream::{BusyStream, Stream};
-
-/// Writes both files below `docs/development/benchmarks`.
-pub fn write(results: &Results, text: &str, name: &str) -> Result<()> {
-    let folder = workspace_root().join("docs/development/benchmarks");
-    fs::create_dir_all(&folder)?;
-    fs::write(folder.join(format!("{name}.json")), serde_json::to_string_pretty(results)? + "\n")?;
-    fs::write(folder.join(format!("{name}.md")), text)?;
-    eprintln!("written: docs/development/benchmarks/{name}.md and .json");
-    Ok(())
-}
 
 /// The results as a document.
 pub fn markdown(results: &Results) -> String {
@@ -40,8 +28,7 @@ fn put(out: &mut String, results: &Results) -> std::fmt::Result {
         let purged = "After each run under load, old logs are purged on both sides.";
         writeln!(out, "Ensembles of {} servers on this one machine. {purged}\n", results.members)?;
     }
-    writeln!(out, "{}", results.machine)?;
-    writeln!(out, "\n## Load\n")?;
+    writeln!(out, "## Load\n")?;
     writeln!(
         out,
         "Connections x requests in flight on each; 1 KiB of data, 1000 keys; medians of {} runs of \

@@ -7,7 +7,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use serde::Serialize;
 use testkit::client::{Client, Hello};
 use testkit::ensemble::{Ensemble, EnsembleOptions, MyId};
 use testkit::java::{ServerKind, ServerOptions};
@@ -23,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const NODE: &str = "/failover";
 
 /// An ensemble that loses servers.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone)]
 pub struct Recovery {
     /// How long no client could write when the leader was killed, each time, ms.
     pub leader_killed_ms: Vec<f64>,

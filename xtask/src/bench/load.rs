@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use ::bench::Report;
 use anyhow::{Context, Result, ensure};
-use serde::{Deserialize, Serialize};
 use testkit::ensemble::Ensemble;
 use testkit::java::{ServerKind, ox_binary};
 use testkit::process::ServerProcess;
@@ -18,7 +17,7 @@ use super::{Plan, Side, ensemble, median};
 pub const RUN_UP_SECONDS: f64 = 0.3;
 
 /// Workload and load of one line of the table.
-#[derive(Debug, Clone, Copy, Serialize)]
+#[derive(Debug, Clone, Copy)]
 pub struct Case {
     /// As `oxkeeper bench` names it.
     pub workload: &'static str,
@@ -54,7 +53,7 @@ impl fmt::Display for Case {
 }
 
 /// The medians of one server's runs of a case.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default)]
 #[allow(missing_docs, reason = "the names say it")]
 pub struct Numbers {
     pub ops_per_second: f64,
@@ -62,7 +61,6 @@ pub struct Numbers {
     pub p99_us: f64,
     pub p99_9_us: f64,
     pub server_cpu_us_per_op: f64,
-    pub client_cpu_us_per_op: f64,
     /// Error replies and lost connections of all runs.
     pub errors: u64,
     /// Throughput of each run, to show the spread.
@@ -70,7 +68,7 @@ pub struct Numbers {
 }
 
 /// A case on both servers.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone)]
 pub struct CaseResult {
     /// Which.
     pub case: Case,
@@ -272,7 +270,6 @@ pub fn numbers(reports: &[Report]) -> Numbers {
         p99_us: of(|report| report.latency.p99_us),
         p99_9_us: of(|report| report.latency.p99_9_us),
         server_cpu_us_per_op: of(|r| r.server.as_ref().map_or(0.0, |usage| usage.cpu_us_per_op)),
-        client_cpu_us_per_op: of(|report| report.client_cpu_us_per_op),
         errors: reports.iter().map(errors).sum(),
         runs: reports.iter().map(|report| report.ops_per_second).collect(),
     }

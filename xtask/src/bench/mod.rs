@@ -1,13 +1,12 @@
 //! `cargo xtask bench`: two servers, started the same way with fsync on, measured in turn with
 //! `oxkeeper bench`.
 
+mod disk;
 mod document;
 pub mod ensemble;
 mod isolation;
 pub mod load;
-pub mod machine;
 pub mod ratio;
-mod results_file;
 mod start;
 mod stream;
 mod workloads;
@@ -18,7 +17,6 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use serde::Serialize;
 use testkit::java::{ServerKind, ServerOptions};
 use xshell::{Shell, cmd};
 
@@ -26,7 +24,6 @@ use crate::process::cargo;
 use crate::{dist, open_files};
 use ensemble::Recovery;
 use load::{Case, CaseResult};
-use machine::Machine;
 use start::{Big, Idle};
 use stream::{BusyStream, Stream};
 
@@ -36,8 +33,7 @@ pub struct Args {
     /// The server to compare with.
     #[arg(long, default_value = "java")]
     against: ServerKind,
-    /// Compare with this Oxkeeper program, such as an earlier release. Files are written only with
-    /// --name.
+    /// Compare with this Oxkeeper program, such as an earlier release.
     #[arg(long, value_name = "PROGRAM", conflicts_with = "against")]
     baseline: Option<PathBuf>,
     /// The I/O threads of every Oxkeeper server; by default each chooses by the number of cores.
@@ -55,25 +51,18 @@ pub struct Args {
     /// Build the program without profile-guided optimization.
     #[arg(long)]
     no_pgo: bool,
-    /// Name of the files below docs/development/benchmarks; by default it describes what was
-    /// compared.
-    #[arg(long)]
-    name: Option<String>,
     /// Only cases whose name contains this, such as `get` or `32x16`.
     #[arg(long)]
     only: Option<String>,
     /// Leave out start time, idle memory and the large tree.
     #[arg(long)]
     load_only: bool,
-    /// Only measure and print leader failover and recovery of Oxkeeper servers.
+    /// Only measure leader failover and recovery of Oxkeeper servers.
     #[arg(long, requires = "servers")]
     recovery_only: bool,
-    /// Only measure and print the transfer of a large tree to a new Oxkeeper server.
+    /// Only measure the transfer of a large tree to a new Oxkeeper server.
     #[arg(long, requires = "servers")]
     stream_only: bool,
-    /// Print only, write no files.
-    #[arg(long)]
-    dry: bool,
     #[command(flatten)]
     isolation: isolation::Args,
     #[command(flatten)]
@@ -92,7 +81,10 @@ pub struct Side {
 impl Args {
     /// The baseline, then Oxkeeper.
     fn sides(&self) -> Result<[Side; 2]> {
-        let options = self.io_threads.into_iter().fold(options(), ServerOptions::io_threads);
+        let options = match self.io_threads {
+            Some(count) => options().io_threads(count),
+            None => options(),
+        };
         let side =
             |kind: ServerKind| Side { name: kind.to_string(), kind, options: options.clone() };
         let other = match &self.baseline {
@@ -108,7 +100,7 @@ impl Args {
 }
 
 /// How much is measured.
-#[derive(Debug, Clone, Copy, Serialize)]
+#[derive(Debug, Clone, Copy)]
 pub struct Plan {
     /// Runs per case and server.
     pub rounds: usize,
@@ -154,13 +146,11 @@ const QUICK: Plan = Plan {
     streamed_nodes: 100_000,
 };
 
-/// Everything that was measured; what the JSON file holds.
-#[derive(Debug, Serialize)]
+/// Everything that was measured.
+#[derive(Debug)]
 pub struct Results {
     /// The command line.
     pub command: String,
-    /// Where.
-    pub machine: Machine,
     /// How much.
     pub plan: Plan,
     /// The servers: the baseline, then Oxkeeper.
@@ -181,8 +171,8 @@ pub struct Results {
     pub busy_stream: Option<BusyStream>,
 }
 
-/// Measures the program of the distribution, or the one in `OXKEEPER_BIN`, and writes
-/// `docs/development/benchmarks/NAME.{json,md}`.
+/// Measures the program of the distribution, or the one in `OXKEEPER_BIN`, and prints the
+/// results as a page of `docs/development/benchmarks`.
 pub fn run(args: &Args) -> Result<ExitCode> {
     let sides = args.sides()?;
     let [other, ours] = &sides;
@@ -201,6 +191,7 @@ pub fn run(args: &Args) -> Result<ExitCode> {
             .run()?;
         return Ok(ExitCode::SUCCESS);
     }
+    disk::print_sync_time()?;
     if args.workloads.workloads {
         return workloads::run(args, &sides).map(|()| ExitCode::SUCCESS);
     }
@@ -225,7 +216,6 @@ pub fn run(args: &Args) -> Result<ExitCode> {
     ensure!(!cases.is_empty(), "no case has '{}' in its name", args.only.as_deref().unwrap_or(""));
     let mut results = Results {
         command: command_line(),
-        machine: Machine::this()?,
         plan,
         servers: [other.name.clone(), ours.name.clone()],
         cases: load::measure(&cases, &sides, args.servers, plan)?,
@@ -245,15 +235,7 @@ pub fn run(args: &Args) -> Result<ExitCode> {
         results.idle = Some([start::idle(other, plan)?, start::idle(ours, plan)?]);
         results.big = Some([start::big(other, plan)?, start::big(ours, plan)?]);
     }
-    let text = document::markdown(&results);
-    println!("{text}");
-    if !args.dry && (args.baseline.is_none() || args.name.is_some()) {
-        let name = args.name.clone().unwrap_or_else(|| match args.servers {
-            1 => format!("against-{}", args.against),
-            several => format!("against-{}-{several}-servers", args.against),
-        });
-        document::write(&results, &text, &name)?;
-    }
+    print!("{}", document::markdown(&results));
     for CaseResult { case, numbers: [_, ours], .. } in &results.cases {
         ensure!(ours.errors == 0, "{case}: Oxkeeper had {} errors", ours.errors);
     }

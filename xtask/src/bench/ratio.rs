@@ -1,12 +1,10 @@
 use std::fmt;
 
-use serde::Serialize;
-
 /// The ratio of Oxkeeper's result to the baseline's, from consecutive runs.
 ///
 /// A shared machine's speed varies from minute to minute. Consecutive runs see the same conditions,
 /// so their ratios vary far less than the numbers themselves.
-#[derive(Debug, Clone, Copy, Serialize)]
+#[derive(Debug, Clone, Copy)]
 pub struct Ratio {
     /// The geometric mean.
     pub mean: f64,

@@ -2,7 +2,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use serde::Serialize;
 use testkit::process::Readiness;
 
 use super::load::{Target, generator};
@@ -12,7 +11,7 @@ use super::{Plan, Side, median};
 const IDLE: Duration = Duration::from_secs(3);
 
 /// A server with an empty tree.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone)]
 pub struct Idle {
     /// From the start of the process to the first answered handshake, ms.
     pub start_ms: f64,
@@ -21,7 +20,7 @@ pub struct Idle {
 }
 
 /// A server with many nodes of 100 bytes.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone)]
 pub struct Big {
     /// How many.
     pub nodes: usize,

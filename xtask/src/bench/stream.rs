@@ -8,7 +8,6 @@ use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context as _, Result, ensure};
-use serde::Serialize;
 use testkit::ensemble::Ensemble;
 use testkit::probe;
 
@@ -23,7 +22,7 @@ const WARM_UP: Duration = Duration::from_secs(3);
 const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// How a new server got the leader's tree.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone)]
 pub struct Stream {
     /// The size of the tree, bytes of data.
     pub tree_bytes: u64,
@@ -43,7 +42,7 @@ pub struct Stream {
 }
 
 /// The same while clients write as much as they can.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone)]
 pub struct BusyStream {
     /// From the start of the new server until it serves, seconds.
     pub seconds: f64,

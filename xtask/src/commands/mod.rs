@@ -5,17 +5,12 @@ mod link;
 mod site;
 
 use std::fmt::Write as _;
-use std::fs;
 use std::process::ExitCode;
 
 use anyhow::Result;
-use testkit::java::workspace_root;
 
-use crate::bench::machine::Machine;
 use jobs::{JOBS, Job};
 use site::{Cost, Shape, Site};
-
-const PAGE: &str = "docs/development/benchmarks/commands.md";
 
 /// Options of `cargo xtask bench-commands`.
 #[derive(Debug, clap::Args)]
@@ -24,7 +19,7 @@ pub struct Args {
     /// The usual size of the tree. Ten times that is measured too.
     #[arg(long, default_value_t = 2200)]
     nodes: usize,
-    /// Only the jobs whose name contains this; the result is printed, and the page stays as it is.
+    /// Only the jobs whose name contains this.
     #[arg(long)]
     only: Option<String>,
 }
@@ -67,22 +62,17 @@ pub fn bench(args: &Args) -> Result<ExitCode> {
             }
         }
     }
-    let page = page(args.nodes, &rows)?;
-    print!("{page}");
-    if args.only.is_none() {
-        fs::write(workspace_root().join(PAGE), page)?;
-    }
+    print!("{}", page(args.nodes, &rows)?);
     Ok(ExitCode::SUCCESS)
 }
 
 fn page(nodes: usize, rows: &[(&Job, Row)]) -> Result<String> {
     let mut page = format!(
         "# Commands and the API\n\n\
-         `cargo xtask bench-commands`, {}\n\n\
+         `cargo xtask bench-commands`\n\n\
          Each cell is one run, in ms, with {nodes} and with {} nodes of 100 bytes. *Flat* has them below one parent, and *bushy* in Kafka's\n\
          `TOPIC/partitions/N/state`. *Old* is the bushy tree in a data directory with a snapshot and a log for each 22 nodes. *Far* is a round trip of\n\
          10 ms. There is a waiter, a lock, a service and a line of the script for each 22 nodes. The memory is the command's, on the bushy tree.\n\n",
-        Machine::this()?,
         10 * nodes
     );
     let titles = COLUMNS.map(|(title, ..)| title).join(" | ");

@@ -9,7 +9,7 @@ use proto::{Acl, ErrorCode, Id, OpCode, perms};
 use testkit::client::{self, Client, Hello, Packet, request};
 
 use super::probe::Probe;
-use super::report::{Outcome, ms, time};
+use super::report::{Outcome, time};
 use super::server::{self, Server};
 use super::{Run, wire};
 
@@ -48,10 +48,7 @@ pub fn unread_output(run: &mut Run<'_>) -> Result<Outcome> {
     }
     waits.check(written)?;
     Ok(match testkit::probe::metric(server.addr, DROPPED_LINES_METRIC) {
-        Ok(dropped) => waits
-            .outcome()
-            .and(format!("{dropped} lines counted as dropped"))
-            .figure("dropped_lines", dropped as f64),
+        Ok(dropped) => waits.outcome().and(format!("{dropped} lines counted as dropped")),
         Err(_) => waits.outcome().and("no count of dropped lines"),
     })
 }
@@ -62,7 +59,7 @@ pub fn long_acl(run: &mut Run<'_>) -> Result<Outcome> {
     let mut client = wire::connect(server.addr)?;
     let mut probe = Probe::start(run, server.addr)?;
     let (waits, verdict) = probe.during(|| check_acl(&mut client, entries, identities));
-    Ok(waits.outcome().and(waits.check(verdict)?).figure("identities", identities as f64))
+    Ok(waits.outcome().and(waits.check(verdict)?))
 }
 
 /// No identity matches, so that every pair has to be ruled out.
@@ -104,10 +101,7 @@ pub fn slow_handshake(run: &mut Run<'_>) -> Result<Outcome> {
     let timeout = limit * 5 / 2;
     let (waits, closed) = probe.during(|| trickle(server.addr, limit / 10, timeout));
     Ok(match waits.check(closed)? {
-        Some(after) => waits
-            .outcome()
-            .and(format!("closed after {}", time(after)))
-            .figure("open_ms", ms(after)),
+        Some(after) => waits.outcome().and(format!("closed after {}", time(after))),
         None => waits.outcome().and(format!("still open after {}", time(timeout))),
     })
 }
@@ -150,5 +144,5 @@ pub fn large_set_watches(run: &mut Run<'_>) -> Result<Outcome> {
         }
         Err(error) => error.to_string(),
     };
-    Ok(waits.outcome().and(verdict).figure("request_bytes", body.len() as f64))
+    Ok(waits.outcome().and(verdict))
 }

@@ -23,7 +23,7 @@ pub fn snapshot(run: &mut Run<'_>) -> Result<Outcome> {
     let admin = server.admin.context("no admin server")?;
     let (outcome, took) = Probe::start(run, server.addr)?.against_quiet(|| take_snapshot(admin))?;
     run.large = Some(server);
-    Ok(outcome.and(format!("written in {}", time(took))).figure("snapshot_ms", ms(took)))
+    Ok(outcome.and(format!("written in {}", time(took))))
 }
 
 /// Both servers answer when the file is complete.
@@ -48,12 +48,7 @@ pub fn restart(run: &mut Run<'_>) -> Result<Outcome> {
     let (tenth_took, _) = write_and_restart(tenth, writes.div_ceil(10))?;
     let ratio = ms(took) / ms(tenth_took);
     let summary = format!("{}, {ratio:.1} times the {} of a tenth", time(took), time(tenth_took));
-    Ok(Outcome::new(summary)
-        .and(format!("at most {:.0} MB", mb(peak_bytes)))
-        .figure("nodes", nodes as f64)
-        .figure("restart_ms", ms(took))
-        .figure("tenth_restart_ms", ms(tenth_took))
-        .figure("peak_mb", mb(peak_bytes)))
+    Ok(Outcome::new(summary).and(format!("at most {:.0} MB", mb(peak_bytes))))
 }
 
 /// Returns the time from the start of the process until it serves, and its peak resident memory.

@@ -11,7 +11,7 @@ use proto::jute::{Put, Reader};
 use testkit::client::{self, Client, frame, put_frame, request};
 
 use super::probe::{Probe, quantile};
-use super::report::{Outcome, ms, time};
+use super::report::{Outcome, time};
 use super::seed::{ROOT, Shape};
 use super::server::{self, Server};
 use super::{Run, wire};
@@ -38,7 +38,7 @@ pub fn whole(run: &mut Run<'_>) -> Result<Outcome> {
         });
         Ok(lists? as f64 / start.elapsed().as_secs_f64())
     })?;
-    Ok(outcome.and(format!("{rate:.0} lists/s")).figure("lists_per_second", rate))
+    Ok(outcome.and(format!("{rate:.0} lists/s")))
 }
 
 fn list_until(mut socket: TcpStream, end: Instant) -> Result<usize> {
@@ -70,7 +70,7 @@ pub fn recursive(run: &mut Run<'_>) -> Result<Outcome> {
         Ok(start.elapsed())
     });
     let took = waits.check(took)?;
-    Ok(waits.outcome().and(format!("the list takes {}", time(took))).figure("list_ms", ms(took)))
+    Ok(waits.outcome().and(format!("the list takes {}", time(took))))
 }
 
 pub fn paged(run: &mut Run<'_>) -> Result<Outcome> {
@@ -82,15 +82,13 @@ pub fn paged(run: &mut Run<'_>) -> Result<Outcome> {
     let mut times = waits.check(pages)?;
     let first = times[0];
     times.sort_unstable();
-    let [median, p99, slowest] = [0.5, 0.99, 1.0].map(|share| quantile(&times, share));
-    Ok(waits
-        .outcome()
-        .and(format!("a page takes {}, p99 {}, the first {}", time(median), time(p99), time(first)))
-        .figure("pages", times.len() as f64)
-        .figure("page_first_ms", ms(first))
-        .figure("page_p50_ms", ms(median))
-        .figure("page_p99_ms", ms(p99))
-        .figure("page_slowest_ms", ms(slowest)))
+    let [median, p99] = [0.5, 0.99].map(|share| quantile(&times, share));
+    Ok(waits.outcome().and(format!(
+        "a page takes {}, p99 {}, the first {}",
+        time(median),
+        time(p99),
+        time(first)
+    )))
 }
 
 /// Returns the time of each page.

@@ -9,7 +9,7 @@ use testkit::ensemble::{Ensemble, MyId};
 use testkit::java::ServerKind;
 
 use super::probe::Probe;
-use super::report::{Outcome, mb, ms, time};
+use super::report::{Outcome, mb, time};
 use super::server::{self, MemoryCap};
 use super::{Run, wire};
 use crate::bench::ensemble;
@@ -50,29 +50,23 @@ pub fn exhaust(run: &mut Run<'_>) -> Result<Outcome> {
     let share = peak_bytes as f64 / limit_bytes as f64;
     let against_limit = format!(", {:.0} % of the limit", share * 100.0);
     let outcome = match &end {
-        Err(client::Error::Refused(code)) => waits
-            .outcome()
-            .and(format!("refused with {} after {sent} znodes", code_name(*code)))
-            .figure("refusal_code", f64::from(*code)),
+        Err(client::Error::Refused(code)) => {
+            waits.outcome().and(format!("refused with {} after {sent} znodes", code_name(*code)))
+        }
         Err(error) => waits.outcome().and(format!("no refusal: after {sent} znodes {error}")),
         Ok(()) => waits.outcome().and(format!("no refusal within {sent} znodes")),
     };
-    let outcome = outcome
-        .and(format!("{survivors} of {MEMBERS} keep serving"))
-        .and(format!(
-            "at most {:.0} MB{}",
-            mb(peak_bytes),
-            if is_java { "" } else { &against_limit }
-        ))
-        .figure("znodes", sent as f64)
-        .figure("survivors", survivors as f64)
-        .figure("limit_mb", mb(limit_bytes))
-        .figure("peak_mb", mb(peak_bytes));
+    let outcome = outcome.and(format!("{survivors} of {MEMBERS} keep serving")).and(format!(
+        "at most {:.0} MB{}",
+        mb(peak_bytes),
+        if is_java { "" } else { &against_limit }
+    ));
     Ok(match restart {
-        Ok((took, peak_bytes)) => outcome
-            .and(format!("all restart in {} with at most {:.0} MB", time(took), mb(peak_bytes)))
-            .figure("restart_ms", ms(took))
-            .figure("restart_peak_mb", mb(peak_bytes)),
+        Ok((took, peak_bytes)) => outcome.and(format!(
+            "all restart in {} with at most {:.0} MB",
+            time(took),
+            mb(peak_bytes)
+        )),
         Err(error) => outcome.and(format!("the restart fails: {error}")),
     })
 }

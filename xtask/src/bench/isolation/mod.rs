@@ -16,14 +16,14 @@ mod tenant;
 mod users;
 mod wire;
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use testkit::java::{ServerKind, java_class_path, ox_binary};
 
-use super::machine::Machine;
-use super::{Side, command_line, results_file};
-use report::{Measurement, Outcome, Report};
+use super::Side;
+use report::Outcome;
 use rows::{ROWS, Row};
 use server::Server;
 
@@ -36,21 +36,22 @@ pub struct Args {
         "servers", "rounds", "only", "load_only", "recovery_only", "stream_only", "against",
     ])]
     pub isolation: bool,
-    /// With --isolation: only these rows. The others keep their recorded results.
+    /// With --isolation: only these rows.
     #[arg(long, requires = "isolation", value_delimiter = ',', value_parser = rows::names())]
     rows: Vec<String>,
-    /// With --isolation: only this server, `ox` or `java`. The other keeps its recorded results.
+    /// With --isolation: only this server, `ox` or `java`.
     #[arg(long, requires = "isolation", conflicts_with = "baseline")]
     pub side: Option<ServerKind>,
-    /// With --isolation: the share of each size and duration, such as 0.01. Files are written only
-    /// with --name.
+    /// With --isolation: the share of each size and duration, such as 0.01.
     #[arg(long, requires = "isolation", value_parser = parse_scale)]
     scale: Option<f64>,
 }
 
 fn parse_scale(text: &str) -> Result<f64, &'static str> {
-    let scale = text.parse().ok().filter(|scale| *scale > 0.0 && *scale <= 1.0);
-    scale.ok_or("expected a number above 0 and at most 1, such as 0.01")
+    match text.parse() {
+        Ok(scale) if scale > 0.0 && scale <= 1.0 => Ok(scale),
+        _ => Err("expected a number above 0 and at most 1, such as 0.01"),
+    }
 }
 
 /// The scale of `--quick`.
@@ -84,14 +85,10 @@ impl Run<'_> {
     }
 }
 
-/// Measures the selected rows, and merges them into `docs/development/benchmarks/NAME.{json,md}`
-/// one by one.
+/// Measures the selected rows, and prints their table.
 pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
     let Args { rows, side, scale, .. } = &args.isolation;
     let scale = scale.unwrap_or(if args.quick { QUICK_SCALE } else { 1.0 });
-    let is_for_the_record = scale >= 1.0 && args.baseline.is_none();
-    let name = args.name.as_deref().or(is_for_the_record.then_some("isolation"));
-    let name = name.filter(|_| !args.dry);
     let sides: Vec<&Side> =
         [ours, other].into_iter().filter(|it| side.is_none_or(|kind| kind == it.kind)).collect();
     // A missing program is no result of a server.
@@ -102,13 +99,13 @@ pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
             ServerKind::Ox => drop(ox_binary()?),
         }
     }
-    let mut report = name.map_or_else(|| Ok(Report::default()), results_file::read)?;
-    let setting = format!("`{}`, {}", command_line(), Machine::this()?);
+    let is_wanted = |row: &&Row| rows.is_empty() || rows.iter().any(|name| name == row.name);
+    let rows = Vec::from_iter(ROWS.iter().filter(is_wanted));
+    let mut columns = BTreeMap::<&str, Vec<Outcome>>::new();
     let mut failed = Vec::new();
     for side in sides {
         let mut run = Run { side, scale, large: None };
-        for row in ROWS.iter().filter(|row| rows.is_empty() || rows.iter().any(|it| it == row.name))
-        {
+        for row in &rows {
             let start = Instant::now();
             let outcome = run.measure(row);
             let took = start.elapsed().as_secs_f64();
@@ -116,14 +113,13 @@ pub fn run(args: &super::Args, [other, ours]: &[Side; 2]) -> Result<()> {
             if side.name == ours.name && outcome.is_failure() {
                 failed.push(row.name);
             }
-            report.insert(row, &side.name, Measurement { outcome, scale, run: setting.clone() });
-            name.map_or(Ok(()), |name| results_file::write(name, &report, &report.markdown()))?;
+            columns.entry(&side.name).or_default().push(outcome);
         }
     }
-    println!("{}", report.markdown());
-    if let Some(name) = name {
-        eprintln!("written: docs/development/benchmarks/{name}.md and .json");
+    if scale < 1.0 {
+        println!("At {scale} of each size:\n");
     }
+    print!("{}", report::markdown(&rows, &columns));
     ensure!(failed.is_empty(), "Oxkeeper failed in the rows {failed:?}");
     Ok(())
 }
@@ -144,15 +140,16 @@ mod tests {
     #[test]
     fn small_rows_give_figures() {
         let ox = ox();
-        for (name, figure, expected) in [
-            ("fan-out", "events_received", 20.0),
-            ("event", "watchers", 10.0),
-            ("real-tree", "nodes", 10_000.0),
-            ("acl", "identities", 30.0),
-            ("restart", "nodes", 20_000.0),
+        for (name, expected) in [
+            ("fan-out", "all events in"),
+            ("event", "s"),
+            ("real-tree", "bytes a znode"),
+            ("acl", "longest wait"),
+            ("restart", "of a tenth"),
         ] {
             let outcome = measure(&ox, name);
-            assert_eq!(outcome.figures.get(figure), Some(&expected), "{name}: {outcome:?}");
+            let has_figure = !outcome.is_failure() && outcome.summary.contains(expected);
+            assert!(has_figure, "{name}: {outcome:?}");
         }
     }
 

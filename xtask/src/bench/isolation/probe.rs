@@ -81,11 +81,7 @@ impl Probe {
             time(quiet_p99),
             time(loaded.quantile(1.0)),
         );
-        let outcome = Outcome { summary, ..loaded.outcome() }
-            .figure("quiet_p50_ms", ms(quiet.quantile(0.5)))
-            .figure("quiet_p99_ms", ms(quiet_p99))
-            .figure("p99_ratio", ratio);
-        Ok((outcome, result))
+        Ok((Outcome::new(summary), result))
     }
 
     fn idle(&mut self, duration: Duration) -> Result<Waits> {
@@ -121,10 +117,6 @@ impl Waits {
             None => format!("longest wait {}", time(self.quantile(1.0))),
         };
         Outcome::new(summary)
-            .figure("writes", self.times.len() as f64)
-            .figure("p50_ms", ms(self.quantile(0.5)))
-            .figure("p99_ms", ms(self.quantile(0.99)))
-            .figure("longest_wait_ms", ms(self.quantile(1.0)))
     }
 
     pub fn has_failed(&self) -> bool {

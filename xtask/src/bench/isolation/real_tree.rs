@@ -11,7 +11,7 @@ use testkit::ensemble::Ensemble;
 use testkit::java::ServerKind;
 
 use super::large_tree::take_snapshot;
-use super::report::{Outcome, mb, ms, time};
+use super::report::{Outcome, mb, time};
 use super::seed::{self, ROOT, Shape};
 use super::server::{self, Server};
 use super::{Run, wire};
@@ -33,10 +33,7 @@ pub fn memory(run: &mut Run<'_>) -> Result<Outcome> {
     let set = |number| request::set_data(Some(&path(number)), Some(real_shape::data(number)), 0);
     wire::pipeline(&mut wire::connect(server.addr)?, OpCode::SetData, (0..nodes).map(set))?;
     let changed = bytes_each()?;
-    Ok(Outcome::new(format!("{loaded:.0} bytes a znode, then {changed:.0}"))
-        .figure("nodes", nodes as f64)
-        .figure("loaded_bytes", loaded)
-        .figure("changed_bytes", changed))
+    Ok(Outcome::new(format!("{loaded:.0} bytes a znode, then {changed:.0}")))
 }
 
 pub fn growth(run: &mut Run<'_>) -> Result<Outcome> {
@@ -46,14 +43,11 @@ pub fn growth(run: &mut Run<'_>) -> Result<Outcome> {
     let (small_bytes, small) = at_size(run, run.count(NODES))?;
     let (bytes, large) = at_size(run, run.count(10 * NODES))?;
     let (small_mb, large_mb) = (mb(small_bytes), mb(bytes));
-    let mut outcome = Outcome::new(format!("memory {small_mb:.0} MB and {large_mb:.0} MB"))
-        .figure("memory_ratio", large_mb / small_mb);
+    let mut outcome = Outcome::new(format!("memory {small_mb:.0} MB and {large_mb:.0} MB"));
     for (name, (small, large)) in
         ["snapshot", "restart", "catch-up"].into_iter().zip(small.into_iter().zip(large))
     {
-        outcome = outcome
-            .and(format!("{name} {} and {}", time(small), time(large)))
-            .figure(&format!("{name}_ratio"), ms(large) / ms(small));
+        outcome = outcome.and(format!("{name} {} and {}", time(small), time(large)));
     }
     Ok(outcome)
 }

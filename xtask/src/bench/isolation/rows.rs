@@ -7,7 +7,7 @@ use super::report::Outcome;
 use super::{Run, connections, large_tree, lists, memory, real_tree, sessions, tenant, users};
 
 pub struct Row {
-    /// For `--rows`, and the key in the JSON file.
+    /// For `--rows`.
     pub name: &'static str,
     /// At full size.
     pub situation: &'static str,

@@ -11,7 +11,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use testkit::client::{Client, request};
 
 use super::probe::{Probe, quantile};
-use super::report::{Outcome, mb, ms, time};
+use super::report::{Outcome, mb, time};
 use super::server::Server;
 use super::{Run, wire};
 
@@ -46,13 +46,7 @@ pub fn fan_out(run: &mut Run<'_>) -> Result<Outcome> {
         all if all == events => format!("all events in {}", time(took)),
         all => format!("only {events} of {all} events"),
     };
-    Ok(waits
-        .outcome()
-        .and(format!("{growth:.0} MB more memory"))
-        .and(delivery)
-        .figure("memory_growth_mb", growth)
-        .figure("events_received", events as f64)
-        .figure("delivery_ms", ms(took)))
+    Ok(waits.outcome().and(format!("{growth:.0} MB more memory")).and(delivery))
 }
 
 pub fn large_parent(run: &mut Run<'_>) -> Result<Outcome> {
@@ -82,9 +76,7 @@ pub fn event(run: &mut Run<'_>) -> Result<Outcome> {
     }
     times.sort_unstable();
     let took = quantile(&times, 0.5);
-    Ok(Outcome::new(time(took))
-        .figure("watchers", watchers.len() as f64)
-        .figure("delivery_ms", ms(took)))
+    Ok(Outcome::new(time(took)))
 }
 
 fn watchers(server: &Server, count: usize) -> Result<Vec<TcpStream>> {
@@ -100,16 +92,14 @@ fn watchers(server: &Server, count: usize) -> Result<Vec<TcpStream>> {
 fn end_session(run: &Run<'_>, server: &Server, owner: Client) -> Result<Outcome> {
     let mut probe = Probe::start(run, server.addr)?;
     let (waits, closed) = probe.during(|| -> Result<_> {
-        let start = Instant::now();
         owner.close_session()?;
-        let took = start.elapsed();
         thread::sleep(AFTERMATH);
-        Ok(took)
+        Ok(())
     });
-    let took = waits.check(closed)?;
+    waits.check(closed)?;
     let parent = wire::connect(server.addr)?.exists(PARENT, false)?;
     ensure!(parent.is_some_and(|stat| stat.num_children == 0), "ephemerals outlive their session");
-    Ok(waits.outcome().figure("close_ms", ms(took)))
+    Ok(waits.outcome())
 }
 
 fn child(number: usize) -> String {

@@ -32,7 +32,7 @@ pub fn over_the_limit(run: &mut Run<'_>) -> Result<Outcome> {
     let counted = run.duration(LOAD - BURST);
     let (outcome, rate) =
         Probe::start(run, server.addr)?.against_quiet(|| offer(tenant.into_stream(), counted))?;
-    Ok(outcome.and(format!("it gets {rate:.0} writes/s")).figure("writes_per_second", rate))
+    Ok(outcome.and(format!("it gets {rate:.0} writes/s")))
 }
 
 fn set_limit(server: SocketAddr) -> Result<()> {

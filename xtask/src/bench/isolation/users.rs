@@ -60,8 +60,7 @@ pub fn logins(run: &mut Run<'_>) -> Result<Outcome> {
     let mut clients = clients.collect::<Result<Vec<_>>>()?;
     let (waits, took) = Probe::start(run, server.addr)?.during(|| log_in(&mut clients));
     let took = waits.check(took)?;
-    let outcome = waits.outcome().and(format!("all are logged in after {}", time(took)));
-    Ok(outcome.figure("logins", clients.len() as f64))
+    Ok(waits.outcome().and(format!("all are logged in after {}", time(took))))
 }
 
 fn log_in(clients: &mut [Client]) -> Result<Duration> {
@@ -96,5 +95,5 @@ pub fn grants(run: &mut Run<'_>) -> Result<Outcome> {
     let round = |_| Ok((reads_per_second(Mode::Disabled)?, reads_per_second(Mode::Enabled)?));
     let ratio = Ratio::of((0..run.count(ROUNDS)).map(round).collect::<Result<Vec<_>>>()?);
     let summary = format!("{ratio} times the reads without access control");
-    Ok(Outcome::new(summary).figure("ratio", ratio.mean))
+    Ok(Outcome::new(summary))
 }

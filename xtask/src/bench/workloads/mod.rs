@@ -7,20 +7,20 @@ mod limits;
 mod page;
 mod setup;
 
-use std::process::Command;
+use std::env;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use bench::Report;
 use clap::ValueEnum;
-use testkit::java::{ServerKind, workspace_root};
+use testkit::java::{ServerKind, target_dir, workspace_root};
+use xshell::{Shell, cmd};
 
 use self::cases::{CASES, Case};
-use self::page::{Measured, Page, Point, Row};
+use self::page::{Measured, Point, Row};
 use self::setup::{Servers, Setup};
+use super::Side;
 use super::load::{generator_at_rates, numbers};
-use super::machine::Machine;
-use super::{Side, command_line, results_file};
 
 /// Names the setup for which this process runs in a namespace with a delay.
 const DELAYED_SETUP: &str = "OXKEEPER_BENCH_DELAYED";
@@ -38,7 +38,7 @@ pub struct Args {
         "isolation", "rows", "side", "scale", "servers", "load_only", "recovery_only", "stream_only",
     ])]
     pub workloads: bool,
-    /// With --workloads: only these arrangements. The others keep their recorded results.
+    /// With --workloads: only these arrangements.
     #[arg(long, requires = "workloads", conflicts_with = "isolation", value_delimiter = ',')]
     setups: Vec<Setup>,
 }
@@ -51,32 +51,32 @@ struct Run<'a> {
     duration: Duration,
 }
 
-/// Merges each row into `docs/development/benchmarks/NAME.{json,md}` as soon as it is measured.
+/// Prints a table for each setup, and writes its chart into `target/charts`.
 pub fn run(args: &super::Args, sides: &[Side; 2]) -> Result<()> {
     let wanted = &args.workloads.setups;
     let setups = if wanted.is_empty() { Setup::value_variants() } else { wanted };
     let setups = Vec::from_iter(setups.iter().copied().filter(|it| !cases(args, *it).is_empty()));
     ensure!(!setups.is_empty(), "no case of these setups has that in its name; check --only");
-    let delayed = std::env::var(DELAYED_SETUP).ok();
-    for setup in
-        setups.into_iter().filter(|it| delayed.as_ref().is_none_or(|name| *name == it.name()))
-    {
-        let Some(delay_ms) = setup.delay_ms().filter(|_| delayed.is_none()) else {
-            measure_setup(args, sides, setup)?;
-            continue;
-        };
-        install("delay")?;
-        let mut again = Command::new(workspace_root().join("interop/bench/delay.sh"));
-        again
-            .arg(delay_ms.to_string())
-            .arg(std::env::current_exe()?)
-            .args(std::env::args_os().skip(1));
-        ensure!(
-            again.env(DELAYED_SETUP, setup.name()).status()?.success(),
-            "the run with a delay failed"
-        );
+    if let Ok(delayed) = env::var(DELAYED_SETUP) {
+        let setup = Setup::from_str(&delayed, false).map_err(anyhow::Error::msg)?;
+        return measure_setup(args, sides, setup);
+    }
+    for setup in setups {
+        match setup.delay_ms() {
+            Some(delay_ms) => run_again_with_delay(setup, delay_ms)?,
+            None => measure_setup(args, sides, setup)?,
+        }
     }
     Ok(())
+}
+
+fn run_again_with_delay(setup: Setup, delay_ms: u32) -> Result<()> {
+    let sh = Shell::new()?;
+    let (interop, delay_ms) = (workspace_root().join("interop"), delay_ms.to_string());
+    cmd!(sh, "{interop}/setup.sh delay").ignore_stdout().run()?;
+    let (xtask, words) = (env::current_exe()?, env::args_os().skip(1));
+    let again = cmd!(sh, "{interop}/bench/delay.sh {delay_ms} {xtask} {words...}");
+    Ok(again.env(DELAYED_SETUP, setup.name()).run()?)
 }
 
 fn cases(args: &super::Args, setup: Setup) -> Vec<&'static Case> {
@@ -85,18 +85,7 @@ fn cases(args: &super::Args, setup: Setup) -> Vec<&'static Case> {
     named.filter(|case| case.targets.iter().any(|(it, _)| *it == setup)).collect()
 }
 
-fn install(peer: &str) -> Result<()> {
-    let output = Command::new(workspace_root().join("interop/setup.sh")).arg(peer).output()?;
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    Ok(())
-}
-
 fn measure_setup(args: &super::Args, sides: &[Side; 2], setup: Setup) -> Result<()> {
-    let is_for_the_record = sides[0].kind == ServerKind::Java && !args.quick;
-    let name =
-        args.name.as_deref().or(is_for_the_record.then_some("workloads")).filter(|_| !args.dry);
-    let mut page = name.map_or_else(|| Ok(Page::default()), results_file::read)?;
-    let description = format!("`{}`, {}", command_line(), Machine::this()?);
     let run = Run {
         setup,
         sides,
@@ -111,20 +100,29 @@ fn measure_setup(args: &super::Args, sides: &[Side; 2], setup: Setup) -> Result<
             run.load(0, options, &vec!["max".to_owned(); 8])?;
         }
     }
+    let mut rows = Vec::new();
     for case in cases(args, setup) {
         eprintln!("{}: {}", setup.name(), case.name);
-        let row = run.measure(case, description.clone())?;
+        let row = run.measure(case)?;
+        for Measured { name, highest, .. } in &row.servers {
+            let (rate, cpu) = (highest.ops_per_second, highest.server_cpu_us_per_op);
+            eprintln!("  {name}: {rate:.0} op/s, with {cpu:.2} us of CPU each");
+        }
         let errors = row.servers[1].highest.errors;
-        page.insert(setup, case, row);
-        name.map_or(Ok(()), |name| page.write(name))?;
         ensure!(errors == 0, "{}: Oxkeeper had {errors} errors", case.name);
+        rows.push(row);
     }
-    println!("{}", page.markdown(name.unwrap_or_default()));
+    println!("{}", page::section(setup, &sides[0].name, &rows));
+    if let Some(svg) = page::chart(&rows) {
+        let file = target_dir().join("charts").join(page::chart_name(setup));
+        Shell::new()?.write_file(&file, svg)?;
+        eprintln!("written: {}", file.display());
+    }
     Ok(())
 }
 
 impl Run<'_> {
-    fn measure(&self, case: &Case, run: String) -> Result<Row> {
+    fn measure(&self, case: &'static Case) -> Result<Row> {
         // Making the nodes of a real workload takes long, so its runs follow each other.
         let (turns, runs) = if case.has_curve { (1, self.rounds) } else { (self.rounds, 1) };
         let mut reports = [Vec::new(), Vec::new()];
@@ -155,12 +153,12 @@ impl Run<'_> {
         }
         let like = &reports[1][0];
         Ok(Row {
+            case,
             load: format!("{}x{}", like.connections, like.depth),
             servers,
             common_rate,
             echo: limits::echo(case, like, self.duration)?,
             synced_writes: limits::synced_writes(case, like, self.setup.members(), self.duration)?,
-            run,
         })
     }
 
@@ -213,15 +211,5 @@ mod tests {
             assert_eq!(report.events > 0, matches!(&*report.workload, "registry" | "large-values"));
             assert_eq!(ensemble.client(1).unwrap().exists("/bench", false).unwrap(), None);
         }
-    }
-
-    #[test]
-    fn the_page_and_its_charts_follow_from_the_data() {
-        let page: Page = results_file::read("workloads").unwrap();
-        let stored = |name: &str, extension| {
-            std::fs::read_to_string(results_file::path(name, extension)).unwrap()
-        };
-        assert_eq!(stored("workloads", "md"), page.markdown("workloads"));
-        assert!(page.charts("workloads").all(|(name, svg)| stored(&name, "svg") == svg));
     }
 }

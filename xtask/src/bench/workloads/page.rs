@@ -1,28 +1,16 @@
-//! The results of all runs so far, as JSON, Markdown and charts.
+//! The results of one setup, as a section of the page and as a chart.
 
-use std::collections::BTreeMap;
-use std::fmt::Write;
-
-use anyhow::Result;
 use bench::Report;
-use serde::{Deserialize, Serialize};
 
-use super::cases::{CASES, Case};
+use super::cases::Case;
 use super::chart;
 use super::setup::Setup;
 use crate::bench::load::{Numbers, numbers};
 use crate::bench::ratio::Ratio;
-use crate::bench::results_file;
-
-/// By the name of the case.
-type Rows = BTreeMap<String, Row>;
-
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Page(BTreeMap<Setup, Rows>);
 
 /// Rates are operations a second.
-#[derive(Debug, Serialize, Deserialize)]
 pub struct Row {
+    pub case: &'static Case,
     /// Connections, and requests in flight on each.
     pub load: String,
     /// The baseline, then Oxkeeper.
@@ -31,11 +19,9 @@ pub struct Row {
     pub common_rate: u64,
     pub echo: f64,
     pub synced_writes: Option<f64>,
-    /// Command, date, commit and hardware.
-    pub run: String,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug)]
 pub struct Measured {
     pub name: String,
     /// In a closed loop.
@@ -44,7 +30,7 @@ pub struct Measured {
 }
 
 /// The medians of the runs at one offered load.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug)]
 pub struct Point {
     pub offered: u64,
     pub p50_us: f64,
@@ -60,65 +46,36 @@ impl Point {
     }
 }
 
-impl Page {
-    pub fn insert(&mut self, setup: Setup, case: &Case, row: Row) {
-        self.0.entry(setup).or_default().insert(case.name.to_owned(), row);
-    }
-
-    pub fn write(&self, name: &str) -> Result<()> {
-        for (name, svg) in self.charts(name) {
-            std::fs::write(results_file::path(&name, "svg"), svg)?;
-        }
-        results_file::write(name, self, &self.markdown(name))
-    }
-
-    /// The name of each file, and its content.
-    pub fn charts(&self, name: &str) -> impl Iterator<Item = (String, String)> {
-        self.0.iter().filter_map(move |(setup, rows)| {
-            let curves = in_order(rows).filter(|(case, _)| case.has_curve);
-            let panels = Vec::from_iter(curves.map(|(case, row)| (case.name, &row.servers)));
-            (!panels.is_empty()).then(|| (format!("{name}-{}", setup.name()), chart::svg(&panels)))
-        })
-    }
-
-    pub fn markdown(&self, name: &str) -> String {
-        let mut out = "# Workloads\n\nRates are operations a second. Those of the echo \
-             server and the synced writes are multiples of Oxkeeper's in the same run. \
-             [The method](README.md#workloads) explains the columns.\n"
-            .to_owned();
-        let mut runs: Vec<&str> = Vec::new();
-        // Writing to a string cannot fail.
-        for (setup, rows) in &self.0 {
-            let other = rows.values().next().map_or("", |row| &row.servers[0].name);
-            let _ = write!(
-                out,
-                "\n## {}\n\n| case | {other} | ox | ratio | target | p99 of {other}; of ox, ms | \
-                 echo server | synced writes | errors | run |\n| --- |{}\n",
-                setup.title(),
-                " --: |".repeat(9)
-            );
-            for (case, row) in in_order(rows) {
-                let number = runs.iter().position(|it| *it == row.run).unwrap_or(runs.len());
-                runs.extend((number == runs.len()).then_some(&*row.run));
-                let _ =
-                    writeln!(out, "| {} | {} |", cells(*setup, case, row).join(" | "), number + 1);
-            }
-            if in_order(rows).any(|(case, _)| case.has_curve) {
-                let _ =
-                    write!(out, "\n![Latency against offered load]({name}-{}.svg)\n", setup.name());
-            }
-        }
-        out += "\n## Runs\n\n";
-        (1..).zip(runs).for_each(|(number, run)| _ = writeln!(out, "{number}. {run}"));
-        out
-    }
+pub fn chart_name(setup: Setup) -> String {
+    format!("workloads-{}.svg", setup.name())
 }
 
-fn in_order(rows: &Rows) -> impl Iterator<Item = (&'static Case, &Row)> {
-    CASES.iter().filter_map(|case| Some((case, rows.get(case.name)?)))
+/// `None` if no row has a curve.
+pub fn chart(rows: &[Row]) -> Option<String> {
+    let curves = rows.iter().filter(|row| row.case.has_curve);
+    let panels = Vec::from_iter(curves.map(|row| (row.case.name, &row.servers)));
+    (!panels.is_empty()).then(|| chart::svg(&panels))
 }
 
-fn cells(setup: Setup, case: &Case, row: &Row) -> [String; 9] {
+/// `other` is the name of the baseline.
+pub fn section(setup: Setup, other: &str, rows: &[Row]) -> String {
+    let mut text = format!(
+        "## {}\n\n| case | {other} | ox | ratio | target | CPU | p99 of {other}; of ox, ms | \
+         echo server | synced writes | errors |\n| --- |{}\n",
+        setup.title(),
+        " --: |".repeat(9)
+    );
+    for row in rows {
+        text += &format!("| {} |\n", cells(setup, row).join(" | "));
+    }
+    if rows.iter().any(|row| row.case.has_curve) {
+        text += &format!("\n![Latency against offered load]({})\n", chart_name(setup));
+    }
+    text
+}
+
+fn cells(setup: Setup, row: &Row) -> [String; 10] {
+    let case = row.case;
     let [other, ours] = row.servers.each_ref().map(|server| &server.highest);
     let rate = |rate: f64| format!("{rate:.*}", usize::from(rate < 100.0));
     let target = case.targets.iter().find(|(it, _)| *it == setup).and_then(|(_, target)| *target);
@@ -131,21 +88,27 @@ fn cells(setup: Setup, case: &Case, row: &Row) -> [String; 9] {
     let mut our_rate = rate(ours.ops_per_second);
     let mut ratio =
         Ratio::of(other.runs.iter().copied().zip(ours.runs.iter().copied())).to_string();
+    let mut cpu = format!("{:.2}", ours.server_cpu_us_per_op / other.server_cpu_us_per_op);
     let mut p99s = Vec::from_iter(points.map(p99)).join("; ");
     if let Some(page) = page_with_longer_runs(setup, case)
         && row.servers[0].name == "java"
     {
         other_rate.clear();
         our_rate.clear();
+        cpu.clear();
         ratio = format!("[longer runs]({page})");
     }
     // With this delay a burst outlasts a run, so one server may only read and the other only write.
     if setup == Setup::Delay10 && case.name == "kafka" {
         ratio.clear();
+        cpu.clear();
         p99s.clear();
     }
     // The disk sets no meaningful bound for a load that hardly writes.
-    let writes_much = case.writes.is_some_and(|(share, _)| share >= 0.5);
+    let synced_writes = match case.writes {
+        Some((share, _)) if share >= 0.5 => row.synced_writes,
+        _ => None,
+    };
     let relative = |rate: f64| format!("{:.2}", rate / ours.ops_per_second);
     [
         format!("{} {}", case.name, row.load),
@@ -153,9 +116,10 @@ fn cells(setup: Setup, case: &Case, row: &Row) -> [String; 9] {
         our_rate,
         ratio,
         target.map(|it| it.to_string()).unwrap_or_default(),
+        cpu,
         p99s,
         relative(row.echo),
-        row.synced_writes.filter(|_| writes_much).map(relative).unwrap_or_default(),
+        synced_writes.map(relative).unwrap_or_default(),
         format!("{}; {}", other.errors, ours.errors),
     ]
 }
@@ -166,5 +130,38 @@ fn page_with_longer_runs(setup: Setup, case: &Case) -> Option<&'static str> {
         (Setup::One, "get" | "set" | "create" | "single set") => Some("against-java.md"),
         (Setup::Three, "single set") => Some("against-java-3-servers.md"),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::cases::CASES;
+    use super::*;
+
+    fn measured(name: &str, rate: f64, p99_us: f64) -> Measured {
+        let highest = Numbers {
+            ops_per_second: rate,
+            server_cpu_us_per_op: 1e6 / rate,
+            runs: vec![rate],
+            ..Numbers::default()
+        };
+        let curve = vec![Point { offered: 500, p50_us: 100.0, p99_us, unanswered: 0 }];
+        Measured { name: name.to_owned(), highest, curve }
+    }
+
+    #[test]
+    fn a_row_compares_with_the_baseline_and_with_the_limits() {
+        let rows = [Row {
+            case: CASES.iter().find(|case| case.name == "keeper").unwrap(),
+            load: "32x64".to_owned(),
+            servers: [measured("java", 1000.0, 9000.0), measured("ox", 4000.0, 1500.0)],
+            common_rate: 500,
+            echo: 8000.0,
+            synced_writes: Some(12_000.0),
+        }];
+        let text = section(Setup::Tls, "java", &rows);
+        let row = "| keeper 32x64 | 1000 | 4000 | 4.00 ± 0.00 |  | 0.25 | 9.0; 1.5 | 2.00 | 3.00 | 0; 0 |";
+        assert!(text.contains(row) && text.contains("(workloads-tls.svg)"), "{text}");
+        assert!(chart(&rows).unwrap().contains(">keeper</text>"));
     }
 }

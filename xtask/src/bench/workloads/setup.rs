@@ -4,7 +4,6 @@ use std::any::Any;
 use std::net::Ipv4Addr;
 
 use anyhow::Result;
-use serde::{Deserialize, Serialize};
 use testkit::ensemble::EnsembleOptions;
 use testkit::keys::Keys;
 use testkit::process::{free_port, loopback};
@@ -16,10 +15,7 @@ use crate::bench::{Side, ensemble};
 const DELAYED_ADDRESS: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
 const HEAP_MB: u32 = 3000;
 
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum,
-)]
-#[serde(rename_all = "lowercase")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum Setup {
     One,
     Three,
