@@ -92,7 +92,8 @@ impl Target {
     /// One server.
     pub fn of_server(server: &ServerProcess) -> Self {
         let pids = server.pid().into_iter().collect();
-        let data_dirs = Vec::from_iter(Some(server.folder().join("data")).filter(|it| it.is_dir()));
+        let data = server.folder().join("data");
+        let data_dirs = if data.is_dir() { vec![data] } else { Vec::new() };
         Target { connect_string: server.connect_string(), pids, data_dirs, ..Target::default() }
     }
 

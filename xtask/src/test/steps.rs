@@ -155,7 +155,10 @@ pub(super) fn checks() -> Result<Vec<Job>> {
 
 impl Step {
     fn job(&self, level: Level) -> Result<Job> {
-        let command = self.long_command.filter(|_| level == Level::Long).unwrap_or(self.command);
+        let command = match self.long_command {
+            Some(long) if level == Level::Long => long,
+            _ => self.command,
+        };
         let mut words = command.split(' ');
         let program = match words.next().unwrap_or_default() {
             "cargo" => crate::cargo_program().into(),

@@ -10,7 +10,7 @@ pub fn check(files: &BTreeMap<String, String>) -> Vec<String> {
         let Some(stem) = file.strip_suffix(".rs") else { continue };
         let parts: Vec<&str> = stem.split('/').collect();
         let top = parts.iter().position(|part| ["src", "tests"].contains(part));
-        let Some(top) = top.filter(|_| parts[0] == "crates") else { continue };
+        let (Some(top), "crates") = (top, parts[0]) else { continue };
         let package = parts[..top].join("/");
         let place = &parts[top..];
         let has_line = |path: &str, wanted: &str| {

@@ -159,7 +159,9 @@ impl Drop for MemoryCap {
 /// Returns the peak resident memory of the process.
 fn enforce(pid: u32, cap_bytes: u64) -> u64 {
     let peak_bytes = ProcessUsage::of(pid).map_or(0, |usage| usage.rss_peak_bytes);
-    if let Some(pid) = Pid::from_raw(pid as i32).filter(|_| peak_bytes > cap_bytes) {
+    if peak_bytes > cap_bytes
+        && let Some(pid) = Pid::from_raw(pid as i32)
+    {
         // It may have ended meanwhile.
         let _ = kill_process(pid, Signal::KILL);
     }

@@ -38,7 +38,8 @@ pub fn pipeline(
         let mut refusal = None;
         for _ in &batch {
             match client.receive_reply() {
-                Ok(reply) => refusal = refusal.or(Some(reply.header.err).filter(|code| *code != 0)),
+                Ok(reply) if reply.header.err != 0 => refusal = refusal.or(Some(reply.header.err)),
+                Ok(_) => {}
                 // The refusal says more than the close that follows it.
                 Err(error) => return Err(refusal.map_or(error, client::Error::Refused)),
             }

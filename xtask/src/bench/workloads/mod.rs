@@ -137,19 +137,10 @@ impl Run<'_> {
             curve: Vec::new(),
         });
         let common_rate = whole(servers[0].highest.ops_per_second / 2.0);
-        for (side, server) in servers.iter_mut().enumerate().filter(|_| case.has_curve) {
-            let mut rates =
-                Vec::from(LOAD_SHARES.map(|it| whole(it * server.highest.ops_per_second)));
-            // The median of three is compared.
-            rates.extend([common_rate; 3]);
-            rates.sort_unstable();
-            let reports =
-                self.load(side, case.options, &Vec::from_iter(rates.iter().map(u64::to_string)))?;
-            server.highest.errors += numbers(&reports).errors;
-            server.curve = reports
-                .chunk_by(|a, b| a.offered_per_second == b.offered_per_second)
-                .map(Point::of)
-                .collect();
+        if case.has_curve {
+            for (side, server) in servers.iter_mut().enumerate() {
+                self.measure_curve(side, case, common_rate, server)?;
+            }
         }
         let like = &reports[1][0];
         Ok(Row {
@@ -160,6 +151,27 @@ impl Run<'_> {
             echo: limits::echo(case, like, self.duration)?,
             synced_writes: limits::synced_writes(case, like, self.setup.members(), self.duration)?,
         })
+    }
+
+    fn measure_curve(
+        &self,
+        side: usize,
+        case: &Case,
+        common_rate: u64,
+        server: &mut Measured,
+    ) -> Result<()> {
+        let mut rates = Vec::from(LOAD_SHARES.map(|it| whole(it * server.highest.ops_per_second)));
+        // The median of three is compared.
+        rates.extend([common_rate; 3]);
+        rates.sort_unstable();
+        let reports =
+            self.load(side, case.options, &Vec::from_iter(rates.iter().map(u64::to_string)))?;
+        server.highest.errors += numbers(&reports).errors;
+        server.curve = reports
+            .chunk_by(|a, b| a.offered_per_second == b.offered_per_second)
+            .map(Point::of)
+            .collect();
+        Ok(())
     }
 
     fn load(&self, side: usize, options: &str, rates: &[String]) -> Result<Vec<Report>> {
