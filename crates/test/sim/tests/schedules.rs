@@ -163,6 +163,7 @@ schedules! {
     gray_slow_epochs
     gray_small_mtu
     gray_starved
+    gray_stuck_voter
     gray_two_have_given_way
     gray_unheard_follower
     gray_unrelated_faults

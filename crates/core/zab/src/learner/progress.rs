@@ -52,12 +52,6 @@ impl Learner {
         self.limits.detects_stalls() && self.wait.waited_ms >= limit_ms.max(1)
     }
 
-    /// Whether the leader has answered this learner's introduction, so that address, firewall and
-    /// password are right.
-    pub(crate) fn was_accepted(&self) -> bool {
-        !matches!(self.phase, Phase::Connecting | Phase::Introducing | Phase::Ended)
-    }
-
     /// Counts an interval of this server's timer.
     pub(crate) fn count_wait(&mut self, interval_ms: i64) {
         if matches!(self.phase, Phase::Serving | Phase::Ended) {

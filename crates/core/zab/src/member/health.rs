@@ -10,7 +10,7 @@ use proto::ServerId;
 
 use super::machine::{Member, Role};
 use super::pauses::Pauses;
-use super::rules;
+use super::rules::{self, Reach};
 use super::voters::Report;
 use super::{Notice, Output, Sickness};
 use crate::heartbeat::HeartbeatTimer;
@@ -37,8 +37,8 @@ pub(super) struct HealthMonitor {
     /// While this server is [unproven](Health::is_unproven): the leader that it last tried to join, or
     /// its own id if it last tried to lead.
     unproven_under: Option<ServerId>,
-    /// Since when this server asks the other voters whether its role should end.
-    asking_since_ms: Option<i64>,
+    /// Set while this server asks the other voters whether its role should end.
+    inquiry: Option<Inquiry>,
     /// Until when the links of this server are taken to be coming back.
     cut_off_until_ms: i64,
     /// The last time at which this server was cut off in its present role.
@@ -51,6 +51,14 @@ pub(super) struct HealthMonitor {
     next_transfer_ms: i64,
 }
 
+#[derive(Debug, Clone, Copy)]
+struct Inquiry {
+    since_ms: i64,
+    /// Whether the leader has failed to answer in time. After a cut, its answers can return long before
+    /// the quorum connection recovers, so this is not reset.
+    has_missed_leader: bool,
+}
+
 impl HealthMonitor {
     pub(super) fn new(limits: Limits) -> Self {
         HealthMonitor {
@@ -60,7 +68,7 @@ impl HealthMonitor {
             shared_pauses_until_ms: i64::MIN,
             waits_for: None,
             unproven_under: None,
-            asking_since_ms: None,
+            inquiry: None,
             cut_off_until_ms: i64::MIN,
             last_cut_off_ms: None,
             given_way_until_ms: None,
@@ -160,8 +168,19 @@ impl Member {
 
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
-        let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
-        rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off)
+        let has_missed_leader = self.health.inquiry.is_some_and(|it| it.has_missed_leader);
+        let reach = if own.at_ms < self.health.cut_off_until_ms {
+            Reach::Nobody
+        } else if self.has_answered(leader, own.at_ms) && !has_missed_leader {
+            Reach::Leader
+        } else {
+            Reach::Quorum
+        };
+        rules::is_deserted(&voters, leader, self.answer_ms(), reach)
+    }
+
+    fn has_answered(&self, server: ServerId, now_ms: i64) -> bool {
+        self.reports.last(server).is_some_and(|report| now_ms - report.at_ms <= self.answer_ms())
     }
 
     /// How long a report about health counts. A question is repeated five times in that time.
@@ -172,7 +191,12 @@ impl Member {
     /// A server that no quorum answers is cut off itself. TCP doubles its pauses, so one of its links
     /// may stay silent for as long again after another has come back.
     fn note_silence(&mut self, now_ms: i64, history: &dyn History) {
-        let asked_ms = now_ms - *self.health.asking_since_ms.get_or_insert(now_ms);
+        let first = Inquiry { since_ms: now_ms, has_missed_leader: false };
+        let mut inquiry = self.health.inquiry.unwrap_or(first);
+        let asked_ms = now_ms - inquiry.since_ms;
+        inquiry.has_missed_leader |= asked_ms >= self.answer_ms()
+            && self.health.waits_for.is_some_and(|leader| !self.has_answered(leader, now_ms));
+        self.health.inquiry = Some(inquiry);
         let own = self.own_report(now_ms, history);
         let voters = self.reports.voters(&self.quorums, self.me, &own);
         let is_answered = voters.is_quorum(|report| now_ms - report.at_ms <= self.answer_ms());
@@ -246,7 +270,7 @@ impl Member {
             self.note_silence(now_ms, history);
             self.send_status_to_voters(true, history);
         } else {
-            self.health.asking_since_ms = None;
+            self.health.inquiry = None;
             // A leader may still get complaints that were sent while the links were down.
             if self.learner().is_some() {
                 self.health.cut_off_until_ms = i64::MIN;
@@ -264,19 +288,16 @@ impl Member {
         // What the role has decided before must not be lost if it ends here.
         self.collect(now_ms, history);
         let given_way = self.given_way(now_ms);
-        let is_held_down = self.has_given_way() || !given_way.is_empty();
         if let Some((learner, leader)) = self.learner() {
+            // A leader that has given way and stalls again shows nothing about the others.
+            let may_all_be_slow = self.has_given_way() || given_way.iter().any(|it| *it != leader);
             let waits = learner.out_of_contact_since_ms().is_some()
-                || (learner.has_waited_in_vain() && !is_held_down);
-            // The way to that leader works, and the next step is the leader's.
-            if waits && learner.was_accepted() {
-                self.health.unproven_under = None;
-            }
+                || (learner.has_waited_in_vain() && !may_all_be_slow);
             self.health.waits_for = waits.then_some(leader);
         }
         self.announce_change(history);
         self.end_deserted_role(now_ms, history);
-        if !is_held_down {
+        if !self.has_given_way() && given_way.is_empty() {
             self.hand_over_if_starved(now_ms, history);
         }
         if let Role::Leading(leader) = &mut self.role {
@@ -314,7 +335,7 @@ impl Member {
     /// A role under `leader` has begun, which withdraws any complaint.
     pub(super) fn note_new_role(&mut self, leader: ServerId, history: &dyn History) {
         self.health.unproven_under = Some(leader);
-        self.health.asking_since_ms = None;
+        self.health.inquiry = None;
         self.health.cut_off_until_ms = i64::MIN;
         self.health.last_cut_off_ms = None;
         self.health.waits_for = None;

@@ -146,9 +146,9 @@ pub struct Health {
     pub has_pauses: bool,
     /// Whether the sender has an established leader, or is one.
     pub serves: bool,
-    /// True from the start of an attempt to join or to lead until the sender serves, or until a leader
-    /// has accepted it and then keeps it waiting. Meanwhile a failure may be the sender's own fault, such
-    /// as a firewall, a wrong password or a full disk. False before its first attempt.
+    /// True from the start of an attempt to join or to lead until the sender serves. Meanwhile a failure
+    /// may be its own fault, such as a firewall, a wrong password or a full disk. False before its first
+    /// attempt.
     pub is_unproven: bool,
 }
 

@@ -22,6 +22,7 @@ impl World {
         let now_ms = self.now_ms;
         let Some(server) = &mut self.machine(id).server else { return };
         server.paused_since_ms = is_paused.then_some(now_ms);
+        server.has_left_early = server.peer.member().is_some_and(|it| it.ended_role().is_early);
         let conns = server.client_conns.iter_mut();
         let withheld: Vec<_> =
             conns.map(|(id, it)| (*id, std::mem::take(&mut it.withheld))).collect();
@@ -39,7 +40,11 @@ impl World {
             None => sessions.next().map(|(conn, _)| ("K1 silent without a leader", conn)),
             Some(since_ms) => {
                 let limits = zab::Limits { tick_ms: self.knobs.tick_ms, ..Default::default() };
-                let longest_ms = self.knobs.heartbeat_timeout_ms.max(1000).min(limits.sync_ms());
+                let longest_ms = if server.has_left_early {
+                    limits.sync_ms()
+                } else {
+                    self.knobs.heartbeat_timeout_ms.max(1000).min(limits.sync_ms())
+                };
                 let is_overdue = |conn: &ConnId| {
                     let client = &self.clients[self.network.wires[&conn.0].client];
                     self.now_ms - since_ms > longest_ms.min(client.timeout_ms / 3)

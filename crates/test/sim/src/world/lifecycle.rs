@@ -66,6 +66,7 @@ impl World {
             serves_since_ms: 0,
             reconnects_ms: Default::default(),
             paused_since_ms: None,
+            has_left_early: false,
             is_draining: true,
             is_listening: false,
             is_observer_master: false,

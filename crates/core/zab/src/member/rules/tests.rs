@@ -400,7 +400,7 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
             let own = voter(ServerState::Following, waits_here, 1000);
             let other = voter(state, waits_there, if is_old { 299 } else { 300 });
             let [found, if_cut_off] = with_reports([own, other, None], |voters| {
-                [false, true].map(|was_cut_off| is_deserted(voters, leader, 700, was_cut_off))
+                [Reach::Quorum, Reach::Nobody].map(|reach| is_deserted(voters, leader, 700, reach))
             });
             let expected = waits_here && !is_old && (waits_there || state == ServerState::Looking);
             assert_eq!(found, expected, "{state:?} {waits_here} {waits_there} {is_old}");
@@ -409,7 +409,7 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
     }
     for (kind, can_elect) in [(Kind::Sure(1), true), (Kind::OtherEnsemble, false)] {
         let all = [voter(ServerState::Following, true, 0), report(ServerId(2), kind), None];
-        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false));
+        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, Reach::Quorum));
         assert_eq!(found, can_elect, "{kind:?}");
     }
     for [serves, complains] in [[false, false], [false, true], [true, false], [true, true]] {
@@ -422,12 +422,14 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
             report.as_mut().unwrap().status.as_mut().unwrap().health.as_mut().unwrap()
         });
         (own.serves, other.is_unproven) = (serves, true);
-        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false));
-        assert_eq!(found, complains && !serves, "{serves} {complains}");
+        let found = with_reports(all, |voters| {
+            [Reach::Quorum, Reach::Leader].map(|reach| is_deserted(voters, leader, 700, reach))
+        });
+        assert_eq!(found, [complains && !serves, complains], "{serves} {complains}");
     }
     let mut complaining = voter(ServerState::Looking, true, 0).unwrap();
     complaining.status.as_mut().unwrap().ensemble =
         Some(EnsembleId { value: 3, is_confirmed: true });
     let all = [voter(ServerState::Following, true, 0), Some(complaining), None];
-    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false)));
+    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, Reach::Quorum)));
 }
