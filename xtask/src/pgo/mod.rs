@@ -23,7 +23,9 @@ pub fn build() -> Result<PathBuf> {
 
 /// Where the profile with which `program` was optimized is kept.
 pub fn profile_of(program: &Path) -> PathBuf {
-    program.with_extension("profdata")
+    let mut name = program.as_os_str().to_owned();
+    name.push(".profdata");
+    name.into()
 }
 
 fn folder() -> PathBuf {
@@ -62,7 +64,12 @@ pub fn optimize(profile: &Path) -> Result<PathBuf> {
     let host = cmd!(sh, "rustc --print host-tuple").read()?;
     // mimalloc has the time of its compilation in a message.
     let command = cross::rustc_for_old_glibc(&sh, PROFILE, &host)?.env("SOURCE_DATE_EPOCH", "0");
-    let program = compile(command, &host, &folder().join("final"), ("use", profile))?;
+    // Cargo goes by the file's time, and would take an older profile for the one that it has used.
+    let used = folder().join("used.profdata");
+    if sh.read_binary_file(&used).ok().as_ref() != Some(&bytes) {
+        sh.write_file(&used, &bytes)?;
+    }
+    let program = compile(command, &host, &folder().join("final"), ("use", &used))?;
     cross::check_glibc(&sh, &program)?;
     sh.write_file(profile_of(&program), bytes)?;
     Ok(program)

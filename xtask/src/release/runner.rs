@@ -96,6 +96,11 @@ impl Runner {
     fn provide_program(&self) -> Result<()> {
         let build = jobs::build();
         if !self.has_passed(&build)? {
+            ensure!(
+                !self.program().exists(),
+                "other results may be of an earlier program; remove {} to start over",
+                self.folder().display()
+            );
             self.run(&build)?;
         }
         ensure!(self.has_passed(&build)?, "the job `build` has failed, and the others need it");
