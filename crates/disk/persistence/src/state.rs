@@ -283,7 +283,12 @@ impl StateStore {
         if self.is_damaged() || self.is_written(state) {
             return;
         }
-        let written = self.file.write_once(&state);
+        let has_only_grown = state == State { durable, committed, epoch_ends, ..before }
+            && durable >= before.durable
+            && !self.is_outdated_on_disk
+            && !self.is_failing;
+        let written =
+            if has_only_grown { self.file.advance(&state) } else { self.file.write_once(&state) };
         if let Err(error) = &written
             && !self.is_failing
         {

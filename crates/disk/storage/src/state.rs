@@ -145,7 +145,7 @@ impl State {
 pub struct StateFile {
     vfs: Arc<dyn Vfs>,
     dir: PathBuf,
-    /// That of the newest slot; `None` while there is no usable file.
+    /// That of the newest slot that is known to be durable; `None` while there is no usable file.
     sequence: Option<i64>,
     /// The binding in the file.
     stored: Binding,
@@ -209,9 +209,26 @@ impl StateFile {
     /// flush, after which the first is durable.
     pub fn write(&mut self, state: &State) -> Result<()> {
         self.write_once(state)?;
+        let sequence = self.sequence.expect("the file has been written");
+        self.write_spare_slot(sequence.wrapping_sub(1), state)
+    }
+
+    /// Writes a state that only knows more of the same history, and waits for no flush: on a slow disk
+    /// that would double the wait of a transaction. A power loss may bring the last durable state back.
+    pub fn advance(&mut self, state: &State) -> Result<()> {
+        let exists = || self.vfs.metadata(&self.dir.join(STATE_FILE)).is_ok();
+        match self.sequence {
+            Some(durable) if !self.has_new_binding() && exists() => {
+                self.write_spare_slot(durable.wrapping_add(1), state)
+            }
+            _ => self.write_once(state),
+        }
+    }
+
+    /// Writes the slot beside the durable one. The next write goes to that slot too, and so leaves the
+    /// durable one alone.
+    fn write_spare_slot(&self, sequence: i64, state: &State) -> Result<()> {
         let path = self.dir.join(STATE_FILE);
-        // The lower number makes the next write go to this slot, and leave the durable one alone.
-        let sequence = self.sequence.expect("the file has been written").wrapping_sub(1);
         let mut file = self.vfs.open(&path, OpenMode::Write).map_err(Error::io("open", &path))?;
         file.write_all_at(&encode(sequence, state, self.stored), slot_offset(sequence))
             .map_err(Error::io("write", &path))?;
