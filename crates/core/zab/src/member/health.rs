@@ -6,11 +6,11 @@
 
 use std::collections::BTreeSet;
 
-use proto::ServerId;
+use proto::{ServerId, Zxid};
 
 use super::machine::{Member, Role};
 use super::pauses::Pauses;
-use super::rules::{self, Reach};
+use super::rules;
 use super::voters::Report;
 use super::{Notice, Output, Sickness};
 use crate::heartbeat::HeartbeatTimer;
@@ -18,8 +18,8 @@ use crate::history::History;
 use crate::wire::Health;
 use crate::{Limits, ServerState, election, leader, learner};
 
-/// How long a server that has given way stands last. Meanwhile no other leader is left for being
-/// slow, because all may be that slow.
+/// How long a server that has given way stands last. Meanwhile it doubles the time that a leader may
+/// take, because all may be that slow.
 pub const HOLD_DOWN_MS: i64 = 30_000;
 
 /// What a member knows of its own health.
@@ -34,11 +34,13 @@ pub(super) struct HealthMonitor {
     shared_pauses_until_ms: i64,
     /// The leader for which this server waits in vain, or did until its last role ended.
     waits_for: Option<ServerId>,
+    /// When another voter that had been served last said that it waits for its leader in vain.
+    last_complaint_ms: Option<i64>,
     /// While this server is [unproven](Health::is_unproven): the leader that it last tried to join, or
     /// its own id if it last tried to lead.
     unproven_under: Option<ServerId>,
-    /// Set while this server asks the other voters whether its role should end.
-    inquiry: Option<Inquiry>,
+    /// Since when this server asks the other voters whether its role should end.
+    asking_since_ms: Option<i64>,
     /// Until when the links of this server are taken to be coming back.
     cut_off_until_ms: i64,
     /// The last time at which this server was cut off in its present role.
@@ -51,14 +53,6 @@ pub(super) struct HealthMonitor {
     next_transfer_ms: i64,
 }
 
-#[derive(Debug, Clone, Copy)]
-struct Inquiry {
-    since_ms: i64,
-    /// Whether the leader has failed to answer in time. After a cut, its answers can return long before
-    /// the quorum connection recovers, so this is not reset.
-    has_missed_leader: bool,
-}
-
 impl HealthMonitor {
     pub(super) fn new(limits: Limits) -> Self {
         HealthMonitor {
@@ -68,7 +62,8 @@ impl HealthMonitor {
             shared_pauses_until_ms: i64::MIN,
             waits_for: None,
             unproven_under: None,
-            inquiry: None,
+            last_complaint_ms: None,
+            asking_since_ms: None,
             cut_off_until_ms: i64::MIN,
             last_cut_off_ms: None,
             given_way_until_ms: None,
@@ -91,9 +86,14 @@ impl HealthMonitor {
         self.unproven_under = None;
     }
 
-    pub(super) fn note_pauses_elsewhere(&mut self, report: &Report) {
-        if report.health().has_pauses {
+    /// Notes what has to be remembered of another voter's report after its next one.
+    pub(super) fn note_report(&mut self, report: &Report) {
+        let health = report.health();
+        if health.has_pauses {
             self.shared_pauses_until_ms = report.at_ms.saturating_add(self.limits.patience_ms());
+        }
+        if health.waits_for.is_some() && !health.is_unproven {
+            self.last_complaint_ms = Some(report.at_ms);
         }
     }
 }
@@ -149,6 +149,13 @@ impl Member {
         self.health.last_cut_off_ms.is_some_and(|at_ms| now_ms - at_ms <= timeout_ms)
     }
 
+    /// Whether this server or another waits for the leader in vain. A role that ends now ends for that
+    /// reason, also if the other side has closed the connection first.
+    pub(super) fn is_leader_in_doubt(&self, now_ms: i64) -> bool {
+        let is_recent = |at_ms| now_ms - at_ms <= self.answer_ms();
+        self.health.waits_for.is_some() || self.health.last_complaint_ms.is_some_and(is_recent)
+    }
+
     /// What this server tells the other voters.
     pub(super) fn own_health(&self) -> Option<Health> {
         self.health.timer.is_some().then(|| Health {
@@ -168,19 +175,18 @@ impl Member {
 
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
-        let has_missed_leader = self.health.inquiry.is_some_and(|it| it.has_missed_leader);
-        let reach = if own.at_ms < self.health.cut_off_until_ms {
-            Reach::Nobody
-        } else if self.has_answered(leader, own.at_ms) && !has_missed_leader {
-            Reach::Leader
-        } else {
-            Reach::Quorum
-        };
-        rules::is_deserted(&voters, leader, self.answer_ms(), reach)
+        let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
+        rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, self.commit_point())
     }
 
-    fn has_answered(&self, server: ServerId, now_ms: i64) -> bool {
-        self.reports.last(server).is_some_and(|report| now_ms - report.at_ms <= self.answer_ms())
+    /// The leader under which this server serves, and its last commit.
+    pub(super) fn commit_point(&self) -> Option<(ServerId, Zxid)> {
+        let point = match &self.role {
+            Role::Leading(leader) => (self.me, leader.committed()),
+            Role::Learning { leader, learner, .. } => (*leader, learner.committed()),
+            Role::Draining | Role::Looking => return None,
+        };
+        self.serves().then_some(point)
     }
 
     /// How long a report about health counts. A question is repeated five times in that time.
@@ -191,12 +197,7 @@ impl Member {
     /// A server that no quorum answers is cut off itself. TCP doubles its pauses, so one of its links
     /// may stay silent for as long again after another has come back.
     fn note_silence(&mut self, now_ms: i64, history: &dyn History) {
-        let first = Inquiry { since_ms: now_ms, has_missed_leader: false };
-        let mut inquiry = self.health.inquiry.unwrap_or(first);
-        let asked_ms = now_ms - inquiry.since_ms;
-        inquiry.has_missed_leader |= asked_ms >= self.answer_ms()
-            && self.health.waits_for.is_some_and(|leader| !self.has_answered(leader, now_ms));
-        self.health.inquiry = Some(inquiry);
+        let asked_ms = now_ms - *self.health.asking_since_ms.get_or_insert(now_ms);
         let own = self.own_report(now_ms, history);
         let voters = self.reports.voters(&self.quorums, self.me, &own);
         let is_answered = voters.is_quorum(|report| now_ms - report.at_ms <= self.answer_ms());
@@ -270,7 +271,7 @@ impl Member {
             self.note_silence(now_ms, history);
             self.send_status_to_voters(true, history);
         } else {
-            self.health.inquiry = None;
+            self.health.asking_since_ms = None;
             // A leader may still get complaints that were sent while the links were down.
             if self.learner().is_some() {
                 self.health.cut_off_until_ms = i64::MIN;
@@ -289,10 +290,9 @@ impl Member {
         self.collect(now_ms, history);
         let given_way = self.given_way(now_ms);
         if let Some((learner, leader)) = self.learner() {
-            // A leader that has given way and stalls again shows nothing about the others.
-            let may_all_be_slow = self.has_given_way() || given_way.iter().any(|it| *it != leader);
+            let doublings = given_way.len() + usize::from(self.has_given_way());
             let waits = learner.out_of_contact_since_ms().is_some()
-                || (learner.has_waited_in_vain() && !may_all_be_slow);
+                || learner.has_waited_in_vain(doublings);
             self.health.waits_for = waits.then_some(leader);
         }
         self.announce_change(history);
@@ -311,7 +311,6 @@ impl Member {
             self.give_way(now_ms, Sickness::Deserted);
             if self.leader().is_some() {
                 self.stop_leading(now_ms, leader::Ended::Deserted);
-                self.ended_role.is_early = true;
             }
         }
         let Some((learner, leader)) = self.learner() else { return };
@@ -328,14 +327,13 @@ impl Member {
                 learner::Ended::LeaderStalled
             };
             self.stop_following(now_ms, why);
-            self.ended_role.is_early = true;
         }
     }
 
     /// A role under `leader` has begun, which withdraws any complaint.
     pub(super) fn note_new_role(&mut self, leader: ServerId, history: &dyn History) {
         self.health.unproven_under = Some(leader);
-        self.health.inquiry = None;
+        self.health.asking_since_ms = None;
         self.health.cut_off_until_ms = i64::MIN;
         self.health.last_cut_off_ms = None;
         self.health.waits_for = None;

@@ -53,7 +53,7 @@ pub struct Member {
     pub(super) without_id: BTreeSet<ServerId>,
     pub(super) election: Election,
     pub(super) role: Role,
-    pub(super) ended_role: EndedRole,
+    ended_role: EndedRole,
     /// When the present role or search began.
     pub(super) role_began_ms: i64,
     /// The state of the disk. The end of the history in it is updated only between two roles.
@@ -625,6 +625,7 @@ impl Member {
     pub(super) fn end_role(&mut self, now_ms: i64) {
         let cut_off_since_ms = self.out_of_contact_since_ms();
         let was_cut_off = self.was_cut_off(now_ms);
+        let is_early = self.is_leader_in_doubt(now_ms);
         let leader_lag_ms = self.leader().map_or(0, |leader| leader.overdue_disk_lag_ms(now_ms));
         let role = std::mem::replace(&mut self.role, Role::Draining);
         if matches!(role, Role::Draining | Role::Looking) {
@@ -637,7 +638,7 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
-                is_early: false,
+                is_early,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
@@ -645,7 +646,7 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: leader_lag_ms,
                 logs_session_moves: self.settings.limits.keeps_clients,
-                is_early: false,
+                is_early,
             },
         };
         if self.ended_role.disk_lag_ms > self.settings.limits.patience_ms() {

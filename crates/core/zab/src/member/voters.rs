@@ -22,13 +22,34 @@ pub(super) struct Report {
     pub(super) vote: Option<(ServerId, HistoryEnd)>,
     /// The voter's status; `None` from Java.
     pub(super) status: Option<Status>,
+    /// This server's leader and its last commit when the voter first complained that it cannot join. It
+    /// stays until the voter serves or restarts.
+    pub(super) stuck_since: Option<(ServerId, Zxid)>,
 }
 
 impl Report {
     pub(super) fn of(at_ms: i64, notification: &Notification) -> Self {
         let Notification { state, leader, zxid, peer_epoch, .. } = *notification;
         let vote = (zxid >= Zxid::ZERO).then_some((leader, HistoryEnd { peer_epoch, zxid }));
-        Report { at_ms, state, vote, status: notification.status.as_deref().cloned() }
+        let status = notification.status.as_deref().cloned();
+        Report { at_ms, state, vote, status, stuck_since: None }
+    }
+
+    /// Sets [`Report::stuck_since`] from the voter's previous report, or to `committed`.
+    pub(super) fn note_stuck(
+        &mut self,
+        last: Option<&Report>,
+        committed: Option<(ServerId, Zxid)>,
+    ) {
+        let health = self.health();
+        let leader = committed.map(|(leader, _)| leader);
+        let earlier = last.and_then(|last| last.stuck_since);
+        self.stuck_since = match earlier {
+            _ if !health.is_unproven => None,
+            Some((then, _)) if leader.is_none_or(|leader| leader == then) => earlier,
+            _ if health.waits_for == leader => committed,
+            _ => None,
+        };
     }
 
     /// Without a status, a server's integrity is inferred from its vote.

@@ -153,35 +153,28 @@ pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
         || predates_restore(other, own)
 }
 
-/// Who answers a server on the election port while it waits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Reach {
-    /// No quorum does, or did lately: the server was cut off itself.
-    Nobody,
-    /// A quorum does, but not the leader, whose link may be down only for a moment.
-    Quorum,
-    /// The leader does too, so no cut explains the wait.
-    Leader,
-}
-
 /// Whether a quorum waits for `leader` in vain, and can elect a successor. Reports count for
 /// `max_age_ms`. A server that was cut off itself counts only voters that have left the leader: the
-/// others may wait for a link that is about to come back.
+/// others may wait for a link that is about to come back. `committed` is this server's leader and its
+/// last commit, if it serves.
 pub(super) fn is_deserted(
     voters: &Voters<'_>,
     leader: ServerId,
     max_age_ms: i64,
-    reach: Reach,
+    was_cut_off: bool,
+    committed: Option<(ServerId, Zxid)>,
 ) -> bool {
     let waits = |report: &Report| {
         // A voter that has found nobody better votes for that leader again.
         let votes_for_it = report.state == ServerState::Looking
             && report.vote.is_some_and(|(candidate, _)| candidate == leader);
-        // An unproven voter might not reach a successor either. A server that serves does not risk that
-        // for what may be a short cut.
-        let is_credible =
-            !report.health().is_unproven || !voters.own.health().serves || reach == Reach::Leader;
-        report.health().waits_for == Some(leader) && !votes_for_it && is_credible
+        // The leader has committed while this voter could not join it. So the fault is likely the voter's,
+        // and it would reach no successor either.
+        let fails_alone = report
+            .stuck_since
+            .zip(committed)
+            .is_some_and(|(then, now)| then.0 == now.0 && then.1 < now.1);
+        report.health().waits_for == Some(leader) && !votes_for_it && !fails_alone
     };
     // A voter that looks for a leader or has another may also be about to join, so it counts only for a
     // server that waits itself. An unproven one may only be between two attempts.
@@ -193,9 +186,7 @@ pub(super) fn is_deserted(
     };
     let waits_here = voters.own.state != ServerState::Looking && waits(voters.own);
     let counts = |report: &Report| {
-        reach != Reach::Nobody
-            || report.state == ServerState::Looking
-            || std::ptr::eq(report, voters.own)
+        !was_cut_off || report.state == ServerState::Looking || std::ptr::eq(report, voters.own)
     };
     voters.is_quorum(|report| {
         voters.own.at_ms - report.at_ms <= max_age_ms

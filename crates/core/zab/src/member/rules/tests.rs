@@ -81,7 +81,7 @@ fn report(server: ServerId, kind: Kind) -> Option<Report> {
         Kind::OtherEnsemble => (status(Integrity::Intact, end(9), id(3)), None),
         Kind::NeverUsed => (status(Integrity::Intact, end(9), id(server.0 as u64 + 10)), None),
     };
-    Some(Report { at_ms: 0, state: ServerState::Looking, vote, status })
+    Some(Report { at_ms: 0, state: ServerState::Looking, vote, status, stuck_since: None })
 }
 
 fn with_reports<T>(all: [Option<Report>; 3], check: impl FnOnce(&Voters<'_>) -> T) -> T {
@@ -400,7 +400,7 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
             let own = voter(ServerState::Following, waits_here, 1000);
             let other = voter(state, waits_there, if is_old { 299 } else { 300 });
             let [found, if_cut_off] = with_reports([own, other, None], |voters| {
-                [Reach::Quorum, Reach::Nobody].map(|reach| is_deserted(voters, leader, 700, reach))
+                [false, true].map(|was_cut_off| is_deserted(voters, leader, 700, was_cut_off, None))
             });
             let expected = waits_here && !is_old && (waits_there || state == ServerState::Looking);
             assert_eq!(found, expected, "{state:?} {waits_here} {waits_there} {is_old}");
@@ -409,27 +409,24 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
     }
     for (kind, can_elect) in [(Kind::Sure(1), true), (Kind::OtherEnsemble, false)] {
         let all = [voter(ServerState::Following, true, 0), report(ServerId(2), kind), None];
-        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, Reach::Quorum));
+        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false, None));
         assert_eq!(found, can_elect, "{kind:?}");
     }
-    for [serves, complains] in [[false, false], [false, true], [true, false], [true, true]] {
-        let mut all = [
-            voter(ServerState::Following, true, 0),
-            voter(ServerState::Looking, complains, 0),
-            None,
-        ];
-        let [own, other] = all.get_disjoint_mut([0, 1]).unwrap().map(|report| {
-            report.as_mut().unwrap().status.as_mut().unwrap().health.as_mut().unwrap()
-        });
-        (own.serves, other.is_unproven) = (serves, true);
-        let found = with_reports(all, |voters| {
-            [Reach::Quorum, Reach::Leader].map(|reach| is_deserted(voters, leader, 700, reach))
-        });
-        assert_eq!(found, [complains && !serves, complains], "{serves} {complains}");
+    let unproven = |complains| {
+        let mut report = voter(ServerState::Looking, complains, 0).unwrap();
+        report.status.as_mut().unwrap().health.as_mut().unwrap().is_unproven = true;
+        report.note_stuck(None, Some((leader, Zxid(5))));
+        Some(report)
+    };
+    for (complains, committed, expected) in [(false, 5, false), (true, 5, true), (true, 6, false)] {
+        let all = [voter(ServerState::Following, true, 0), unproven(complains), None];
+        let point = Some((leader, Zxid(committed)));
+        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false, point));
+        assert_eq!(found, expected, "{complains} {committed}");
     }
     let mut complaining = voter(ServerState::Looking, true, 0).unwrap();
     complaining.status.as_mut().unwrap().ensemble =
         Some(EnsembleId { value: 3, is_confirmed: true });
     let all = [voter(ServerState::Following, true, 0), Some(complaining), None];
-    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, Reach::Quorum)));
+    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false, None)));
 }
