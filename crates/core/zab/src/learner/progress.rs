@@ -45,12 +45,11 @@ impl Learner {
     /// Whether the leader has made no progress for too long. Where a short `initLimit` ends each attempt
     /// to join, a follower begins to complain after a third of it. So it complains for most of each
     /// attempt, and the complaints of two followers overlap.
-    /// The limit is doubled `doublings` times.
-    pub(crate) fn has_waited_in_vain(&self, doublings: usize) -> bool {
+    pub(crate) fn has_waited_in_vain(&self) -> bool {
         let patience_ms = self.limits.patience_ms();
         let limit_ms =
             if self.serves() { patience_ms } else { patience_ms.min(self.limits.init_ms() / 3) };
-        self.limits.detects_stalls() && self.wait.waited_ms >= limit_ms.max(1) << doublings.min(8)
+        self.limits.detects_stalls() && self.wait.waited_ms >= limit_ms.max(1)
     }
 
     /// Counts an interval of this server's timer.

@@ -18,9 +18,11 @@ use crate::history::History;
 use crate::wire::Health;
 use crate::{Limits, ServerState, election, leader, learner};
 
-/// How long a server that has given way stands last. Meanwhile it doubles the time that a leader may
-/// take, because all may be that slow.
+/// How long a server that has given way stands last.
 pub const HOLD_DOWN_MS: i64 = 30_000;
+
+/// While this many servers stand last, no leader is left for being slow, because all may be that slow.
+const SLOW_LEADERS_MAX: usize = 2;
 
 /// What a member knows of its own health.
 #[derive(Debug, Clone)]
@@ -290,9 +292,9 @@ impl Member {
         self.collect(now_ms, history);
         let given_way = self.given_way(now_ms);
         if let Some((learner, leader)) = self.learner() {
-            let doublings = given_way.len() + usize::from(self.has_given_way());
-            let waits = learner.out_of_contact_since_ms().is_some()
-                || learner.has_waited_in_vain(doublings);
+            let is_stalled = learner.has_waited_in_vain()
+                && given_way.len() + usize::from(self.has_given_way()) < SLOW_LEADERS_MAX;
+            let waits = learner.out_of_contact_since_ms().is_some() || is_stalled;
             self.health.waits_for = waits.then_some(leader);
         }
         self.announce_change(history);
