@@ -168,6 +168,7 @@ schedules! {
     gray_unheard_follower
     gray_unrelated_faults
     gray_voter_fails_in_election
+    gray_voter_restarts_in_election
     heartbeat_deaf_leader
     heartbeat_silent_leader
     heartbeat_slow_disks

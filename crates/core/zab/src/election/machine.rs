@@ -1,5 +1,6 @@
 //! The election's state machine: it begins searches, answers notifications and runs the timers.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use proto::ServerId;
@@ -179,7 +180,7 @@ impl Election {
     /// another search.
     pub(crate) fn is_leader_gone(&self) -> bool {
         let Phase::Settled { vote, .. } = &self.phase else { return false };
-        self.down.contains(&vote.leader) || self.looks_again(vote.leader)
+        self.down.contains(&vote.leader) || self.search_of(vote.leader).is_some_and(Ordering::is_gt)
     }
 
     /// Whether `server` has been reached, and not been lost since.
@@ -187,10 +188,16 @@ impl Election {
         server == self.me || self.seen.contains(&server) && !self.down.contains(&server)
     }
 
-    /// Whether `voter` has begun a later search than the one that this server has decided.
+    /// Whether `voter` is in another search than the one that this server has decided. After a restart
+    /// its round is a lower one.
     pub(crate) fn looks_again(&self, voter: ServerId) -> bool {
-        let Phase::Settled { vote, looking, .. } = &self.phase else { return false };
-        looking.get(&voter).is_some_and(|heard| heard.notification.round > vote.round)
+        self.search_of(voter).is_some_and(Ordering::is_ne)
+    }
+
+    /// The round in which `voter` looks for a leader, compared with the one that this server has decided.
+    fn search_of(&self, voter: ServerId) -> Option<Ordering> {
+        let Phase::Settled { vote, looking, .. } = &self.phase else { return None };
+        Some(looking.get(&voter)?.notification.round.cmp(&vote.round))
     }
 
     /// Whether a voter joins `leader` on that leader's word, without hearing of a quorum of followers.

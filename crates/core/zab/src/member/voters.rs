@@ -22,8 +22,8 @@ pub(super) struct Report {
     pub(super) vote: Option<(ServerId, HistoryEnd)>,
     /// The voter's status; `None` from Java.
     pub(super) status: Option<Status>,
-    /// This server's leader and its last commit when the voter first complained that it cannot join. It
-    /// stays until the voter serves or restarts.
+    /// This server's leader and its last commit when the voter first failed to join, or complained that
+    /// it cannot. It stays until the voter serves or restarts.
     pub(super) stuck_since: Option<(ServerId, Zxid)>,
 }
 
@@ -47,7 +47,7 @@ impl Report {
         self.stuck_since = match earlier {
             _ if !health.is_unproven => None,
             Some((then, _)) if leader.is_none_or(|leader| leader == then) => earlier,
-            _ if health.waits_for == leader => committed,
+            _ if health.waits_for == leader || self.state == ServerState::Looking => committed,
             _ => None,
         };
     }

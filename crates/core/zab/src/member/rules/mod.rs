@@ -168,19 +168,20 @@ pub(super) fn is_deserted(
         // A voter that has found nobody better votes for that leader again.
         let votes_for_it = report.state == ServerState::Looking
             && report.vote.is_some_and(|(candidate, _)| candidate == leader);
-        // The leader has committed while this voter could not join it. So the fault is likely the voter's,
-        // and it would reach no successor either.
-        let fails_alone = report
+        report.health().waits_for == Some(leader) && !votes_for_it
+    };
+    // The leader has committed while this voter could not join it. So the fault is likely the voter's,
+    // and it would reach no successor either.
+    let fails_alone = |report: &Report| {
+        report
             .stuck_since
             .zip(committed)
-            .is_some_and(|(then, now)| then.0 == now.0 && then.1 < now.1);
-        report.health().waits_for == Some(leader) && !votes_for_it && !fails_alone
+            .is_some_and(|(then, now)| then.0 == now.0 && then.1 < now.1)
     };
     // A voter that looks for a leader or has another may also be about to join, so it counts only for a
-    // server that waits itself. An unproven one may only be between two attempts.
+    // server that waits itself.
     let is_elsewhere = |report: &Report| {
         report.integrity().may_vote()
-            && !report.health().is_unproven
             && (report.state == ServerState::Looking
                 || report.vote.is_some_and(|(followed, _)| followed != leader))
     };
@@ -191,6 +192,7 @@ pub(super) fn is_deserted(
     voters.is_quorum(|report| {
         voters.own.at_ms - report.at_ms <= max_age_ms
             && !conflict(report, voters.own)
+            && !fails_alone(report)
             && (waits(report) && counts(report) || (waits_here && is_elsewhere(report)))
     })
 }

@@ -418,7 +418,9 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
         report.note_stuck(None, Some((leader, Zxid(5))));
         Some(report)
     };
-    for (complains, committed, expected) in [(false, 5, false), (true, 5, true), (true, 6, false)] {
+    for (complains, committed, expected) in
+        [(false, 5, true), (false, 6, false), (true, 5, true), (true, 6, false)]
+    {
         let all = [voter(ServerState::Following, true, 0), unproven(complains), None];
         let point = Some((leader, Zxid(committed)));
         let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false, point));
