@@ -8,9 +8,9 @@ use tempfile::TempDir;
 use testkit::java::{ServerKind, ServerOptions, target_dir};
 use xshell::{Shell, cmd};
 
+use crate::metadata;
 use crate::process::shell;
 use crate::test::priority;
-use crate::tidy::metadata;
 
 /// Installs the files of the checkout into a temporary folder and uses the program there.
 pub fn run() -> Result<ExitCode> {
@@ -19,7 +19,7 @@ pub fn run() -> Result<ExitCode> {
     let repository = target_dir().join("install").join("oxkeeper.git");
     let sh = &shell()?;
     commit_checkout(sh, &repository)?;
-    install(sh, &repository, folder.path())?;
+    install(&repository, folder.path())?;
 
     let program = folder.path().join("bin/oxkeeper");
     let server = ServerOptions::new().program(&program).start(ServerKind::Ox)?;
@@ -57,14 +57,14 @@ fn commit_checkout(sh: &Shell, repository: &Path) -> Result<()> {
 
 /// A debug build that reuses some compiled dependencies of the tests. Only the intermediate files
 /// are shared, because running tests use the program in `target/debug`.
-fn install(sh: &Shell, repository: &Path, root: &Path) -> Result<()> {
+fn install(repository: &Path, root: &Path) -> Result<()> {
     let mut cargo = priority::idle(crate::cargo_program());
     let url = format!("file://{}", repository.display());
     cargo.args(["install", "--locked", "--git", &url, "oxkeeper", "--debug", "--root"]).arg(root);
     cargo.arg("--target-dir").arg(target_dir().join("install"));
     cargo.env("CARGO_BUILD_BUILD_DIR", target_dir()).current_dir(root);
     // Our own crates compile again, as they come from another source; unoptimized is quickest.
-    for package in metadata::read(sh)?.iter().filter(|package| package.is_ours()) {
+    for package in metadata::ours()? {
         cargo.arg("--config").arg(format!("profile.dev.package.{}.opt-level=0", package.name));
     }
     let status = cargo.status().context("cannot run cargo install")?;

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 use anyhow::{Context, Result};
 
 use crate::dist::cross;
+use crate::metadata;
 use crate::process::{cargo, shell};
-use crate::tidy::metadata;
 
 const TARGET: &str = "aarch64-apple-darwin";
 
@@ -23,7 +23,7 @@ const BUILD_SCRIPT_OUTPUT: [(&str, &[&str]); 2] = [
 pub fn run() -> Result<ExitCode> {
     let sh = shell()?;
     cross::add_target(&sh, TARGET)?;
-    let packages = metadata::read(&sh)?;
+    let packages = metadata::packages()?;
     let mut check = cargo(&sh, "check --locked -p oxkeeper --target").arg(TARGET);
     for (name, settings) in BUILD_SCRIPT_OUTPUT {
         let package = packages.iter().find(|package| package.name == name);

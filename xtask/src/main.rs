@@ -12,6 +12,7 @@ mod failover;
 mod faults;
 mod install;
 mod macos;
+mod metadata;
 mod open_files;
 mod pgo;
 mod procedures;

@@ -1,30 +1,15 @@
 //! The third-party code in the program, for the licence notices and the SBOM.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 
 use anyhow::Result;
-use serde::Deserialize;
+use cargo_metadata::Package;
 use xshell::Shell;
 
 use crate::process::plain_cargo;
 
 /// The notices of the libraries in the console's assets, which `console/build.js` writes.
 const CONSOLE_NOTICES: &str = "crates/server/admin/assets/console/LICENSES.txt";
-
-#[derive(Debug, Deserialize)]
-struct Metadata {
-    packages: Vec<Package>,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Package {
-    pub name: String,
-    pub version: String,
-    pub license: Option<String>,
-    source: Option<String>,
-    pub manifest_path: PathBuf,
-}
 
 pub struct Dependencies {
     /// The crates that are linked. Macros and build scripts only run in the compiler.
@@ -34,8 +19,7 @@ pub struct Dependencies {
 
 /// Those of the program for this machine or for another `target`.
 pub fn read(sh: &Shell, target: Option<&str>) -> Result<Dependencies> {
-    let json = plain_cargo(sh, "metadata --format-version 1").read()?;
-    let mut crates = serde_json::from_str::<Metadata>(&json)?.packages;
+    let mut crates = crate::metadata::packages()?;
     let linked = linked(sh, target)?;
     let key = |package: &Package| format!("{} {}", package.name, package.version);
     crates.retain(|package| package.source.is_some() && linked.contains(&key(package)));

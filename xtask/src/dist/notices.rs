@@ -22,7 +22,7 @@ pub fn text(dependencies: &Dependencies) -> Result<String> {
         let line = "-".repeat(78);
         let _ = write!(out, "\n{line}\n{name}: {licence}\n{line}\n");
         let folder = package.manifest_path.parent().context("a manifest has no folder")?;
-        for file in licence_files(folder)? {
+        for file in licence_files(folder.as_std_path())? {
             let bytes =
                 fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
             let _ = write!(out, "\n{}\n", String::from_utf8_lossy(&bytes).trim_end());

@@ -5,11 +5,12 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use cargo_metadata::Package;
 use serde_json::{Value, json};
 use xshell::Shell;
 
 use super::VERSION;
-use super::dependencies::{Dependencies, Package};
+use super::dependencies::Dependencies;
 
 pub fn write(sh: &Shell, dependencies: &Dependencies, target: &str, to: &Path) -> Result<()> {
     let lock = sh.read_file("Cargo.lock")?;
@@ -35,6 +36,7 @@ pub fn write(sh: &Shell, dependencies: &Dependencies, target: &str, to: &Path) -
 
 fn crate_component(package: &Package, lock: &str) -> Result<Value> {
     let Package { name, version, license, .. } = package;
+    let version = &version.to_string();
     let licence = license
         .as_deref()
         .with_context(|| format!("{name} {version} names no licence; use a release that does"))?;

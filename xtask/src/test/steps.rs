@@ -5,8 +5,7 @@ use testkit::java::workspace_root;
 
 use super::jobs::{Job, Queue};
 use super::{Group, PEER_MISSING};
-use crate::process::shell;
-use crate::tidy::metadata;
+use crate::metadata;
 
 /// How much a run covers; each level includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -140,8 +139,8 @@ pub(super) fn tests(level: Level) -> Result<Vec<Job>> {
 /// Nextest cannot run these, and `cargo test --workspace --doc` would ignore `doctest = false`.
 fn doc_tests() -> Result<Job> {
     let mut job = build("doc tests", "cargo test --locked --doc").job(Level::WithoutPeers)?;
-    for package in metadata::read(&shell()?)? {
-        if package.is_ours() && package.targets.iter().any(|target| target.doctest) {
+    for package in metadata::ours()? {
+        if package.targets.iter().any(|target| target.doctest) {
             job.args.push(format!("--package={}", package.name));
         }
     }

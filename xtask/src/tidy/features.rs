@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use cargo_metadata::Package;
 use xshell::Shell;
 
-use super::metadata::Package;
 use crate::process::plain_cargo;
 
 /// The dependencies that get other features when one package is tested alone.
 pub fn check(sh: &Shell, packages: &[Package]) -> Result<Vec<String>> {
     let shared = variants(sh, "--workspace")?;
     let mut breaches = Vec::new();
-    for Package { name, .. } in packages.iter().filter(|package| package.is_ours()) {
+    for Package { name, .. } in packages {
         for variant in variants(sh, &format!("--package={name}"))?.difference(&shared) {
             breaches.push(format!(
                 "{name}: compiles {variant} again; list it in crates/test/workspace-hack with the \

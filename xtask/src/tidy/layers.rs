@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use super::metadata::Package;
+use cargo_metadata::{DependencyKind, Package};
 
 /// Lowest first.
 const LAYERS: &[&str] = &[
@@ -53,23 +53,25 @@ const WITHOUT_TERMINAL: &[&str] = &["crates/ops", "crates/server"];
 const TERMINAL: &[&str] = &["clap", "crossterm", "indicatif", "rustyline"];
 
 /// Breaches of the layering in the checkout at `root`.
-pub fn check(root: &Path, packages: &[Package]) -> Vec<String> {
-    let ours: Vec<&Package> = packages.iter().filter(|package| package.is_ours()).collect();
+pub fn check(root: &Path, ours: &[Package]) -> Vec<String> {
     let layer_of = |package: &Package| {
         LAYERS.iter().position(|folder| package.manifest_path.starts_with(root.join(folder)))
     };
     let mut breaches = Vec::new();
-    for package in &ours {
+    for package in ours {
         let mut report = |what: String| breaches.push(format!("{}: {what}", package.name));
         let Some(layer) = layer_of(package) else {
             report("is in none of the folders of xtask/src/tidy/layers.rs".to_owned());
             continue;
         };
         let folder = LAYERS[layer];
-        for import in package.dependencies.iter().filter(|import| import.is_normal()) {
+        for import in &package.dependencies {
+            if import.kind == DependencyKind::Development {
+                continue;
+            }
             let name = import.name.as_str();
             let imported = ours.iter().find(|other| other.name == name);
-            let imported_layer = imported.and_then(|other| layer_of(other));
+            let imported_layer = imported.and_then(layer_of);
             if imported_layer > Some(layer) {
                 report(format!("must not import {name}, which is in a later folder"));
             }
@@ -89,22 +91,23 @@ pub fn check(root: &Path, packages: &[Package]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::metadata::Dependency;
+    use serde_json::json;
+
     use super::*;
 
     fn package(folder: &str, name: &str, imports: &[(&str, Option<&str>)]) -> Package {
-        let dependency = |(name, kind): &(&str, Option<&str>)| Dependency {
-            name: (*name).into(),
-            kind: kind.map(Into::into),
-        };
-        Package {
-            name: name.into(),
-            manifest_path: format!("/crates/{folder}/{name}/Cargo.toml").into(),
-            source: None,
-            links: None,
-            targets: Vec::new(),
-            dependencies: imports.iter().map(dependency).collect(),
-        }
+        let dependencies = imports.iter().map(|(name, kind)| {
+            json!({
+                "name": name, "kind": kind, "req": "*",
+                "optional": false, "uses_default_features": true, "features": [],
+            })
+        });
+        let package = json!({
+            "name": name, "id": name, "version": "1.0.0", "targets": [], "features": {},
+            "manifest_path": format!("/crates/{folder}/{name}/Cargo.toml"),
+            "dependencies": Vec::from_iter(dependencies),
+        });
+        serde_json::from_value(package).unwrap()
     }
 
     #[test]

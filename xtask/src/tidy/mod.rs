@@ -2,7 +2,6 @@
 
 mod features;
 mod layers;
-pub mod metadata;
 mod server_layers;
 mod sources;
 mod test_programs;
@@ -17,7 +16,7 @@ use crate::process::shell;
 /// Checks all rules and prints every violation; exit code 1 when there is one.
 pub fn run() -> Result<ExitCode> {
     let (sh, root) = (shell()?, workspace_root());
-    let packages = metadata::read(&sh)?;
+    let packages = crate::metadata::ours()?;
     let mut breaches = layers::check(&root, &packages);
     breaches.extend(features::check(&sh, &packages)?);
     breaches.extend(sources::check(&sh)?);
