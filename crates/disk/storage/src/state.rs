@@ -20,13 +20,14 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::mpsc::{Receiver, TryRecvError};
 
 use proto::jute::{Put, Reader};
 use proto::{ServerId, Zxid, planted};
 
 use crate::binding::{Binding, Provenance};
 use crate::epoch::{EpochFiles, Epochs};
-use crate::vfs::{OpenMode, Vfs, read_full};
+use crate::vfs::{OpenMode, Vfs, VfsFile, read_full};
 use crate::{DataDirs, Error, Result};
 
 /// The name of the file.
@@ -151,6 +152,15 @@ pub struct StateFile {
     stored: Binding,
     /// The binding of the next write. A tool that prepares a directory leaves it unbound.
     binding: Option<Binding>,
+    flush: Option<Flush>,
+}
+
+/// A flush of the spare slot, which is the one beside the newest durable slot.
+#[derive(Debug)]
+struct Flush {
+    result: Receiver<io::Result<()>>,
+    /// Whether the slot was written again since the flush began.
+    is_outdated: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -166,7 +176,14 @@ impl StateFile {
         let newest = read(&*vfs, &snap_dir.join(STATE_FILE))?;
         let sequence = newest.map(|slot| slot.sequence);
         let stored = newest.map(|slot| slot.binding).unwrap_or_default();
-        let file = StateFile { vfs, dir: snap_dir.to_path_buf(), sequence, stored, binding: None };
+        let file = StateFile {
+            vfs,
+            dir: snap_dir.to_path_buf(),
+            sequence,
+            stored,
+            binding: None,
+            flush: None,
+        };
         Ok((file, newest.map(|slot| slot.state)))
     }
 
@@ -209,36 +226,59 @@ impl StateFile {
     /// flush, after which the first is durable.
     pub fn write(&mut self, state: &State) -> Result<()> {
         self.write_once(state)?;
-        let sequence = self.sequence.expect("the file has been written");
-        self.write_spare_slot(sequence.wrapping_sub(1), state)
-    }
-
-    /// Writes a state that only knows more of the same history, and waits for no flush: on a slow disk
-    /// that would double the wait of a transaction. A power loss may bring the last durable state back.
-    pub fn advance(&mut self, state: &State) -> Result<()> {
-        let exists = || self.vfs.metadata(&self.dir.join(STATE_FILE)).is_ok();
-        match self.sequence {
-            Some(durable) if !self.has_new_binding() && exists() => {
-                self.write_spare_slot(durable.wrapping_add(1), state)
-            }
-            _ => self.write_once(state),
-        }
-    }
-
-    /// Writes the slot beside the durable one. The next write goes to that slot too, and so leaves the
-    /// durable one alone.
-    fn write_spare_slot(&self, sequence: i64, state: &State) -> Result<()> {
+        // The lower number makes the next write go to this slot, and leave the durable one alone.
+        let sequence = self.sequence.expect("the file has been written").wrapping_sub(1);
         let path = self.dir.join(STATE_FILE);
-        let mut file = self.vfs.open(&path, OpenMode::Write).map_err(Error::io("open", &path))?;
-        file.write_all_at(&encode(sequence, state, self.stored), slot_offset(sequence))
-            .map_err(Error::io("write", &path))?;
+        self.write_slot(&path, sequence, state)?;
         planted!(RenameNotSynced => return Ok(()));
         self.vfs.sync_later(&path).map_err(Error::io("sync", &path))
+    }
+
+    /// Writes a state that only knows more of the same history, and does not wait for its flush: on a
+    /// slow disk that would double the wait of a transaction. The next call reports a failed flush.
+    pub fn advance(&mut self, state: &State) -> Result<()> {
+        let path = self.dir.join(STATE_FILE);
+        self.collect_flush().map_err(Error::io("sync", &path))?;
+        let is_usable = !self.has_new_binding() && self.vfs.metadata(&path).is_ok();
+        let (Some(durable), true) = (self.sequence, is_usable) else {
+            return self.write_once(state);
+        };
+        let file = self.write_slot(&path, durable.wrapping_add(1), state)?;
+        if let Some(running) = &mut self.flush {
+            running.is_outdated = true;
+        } else {
+            let result = self.vfs.start_sync(file).map_err(Error::io("sync", &path))?;
+            self.flush = Some(Flush { result, is_outdated: false });
+        }
+        Ok(())
+    }
+
+    /// Makes the spare slot the durable one, if its flush has ended.
+    fn collect_flush(&mut self) -> io::Result<()> {
+        let Some(flush) = self.flush.take() else { return Ok(()) };
+        match flush.result.try_recv() {
+            Ok(Ok(())) if !flush.is_outdated => {
+                self.sequence = self.sequence.map(|durable| durable.wrapping_add(1));
+            }
+            Ok(result) => return result,
+            Err(TryRecvError::Empty) => self.flush = Some(flush),
+            Err(TryRecvError::Disconnected) => {}
+        }
+        Ok(())
+    }
+
+    fn write_slot(&self, path: &Path, sequence: i64, state: &State) -> Result<Box<dyn VfsFile>> {
+        let mut file = self.vfs.open(path, OpenMode::Write).map_err(Error::io("open", path))?;
+        file.write_all_at(&encode(sequence, state, self.stored), slot_offset(sequence))
+            .map_err(Error::io("write", path))?;
+        Ok(file)
     }
 
     /// Writes one slot, for a change that may be lost with it. Durable on return.
     pub fn write_once(&mut self, state: &State) -> Result<()> {
         let path = self.dir.join(STATE_FILE);
+        // This write replaces the spare slot, so its flush no longer matters.
+        self.flush = None;
         let Some(sequence) = self.sequence.map(|last| last.wrapping_add(1)) else {
             return self.create(&path, state);
         };
@@ -261,6 +301,7 @@ impl StateFile {
     }
 
     fn create(&mut self, path: &Path, state: &State) -> Result<()> {
+        self.flush = None;
         let staged = self.dir.join(format!("{}{STATE_FILE}", crate::names::STAGED_PREFIX));
         let mut file =
             self.vfs.open(&staged, OpenMode::Create).map_err(Error::io("create", &staged))?;
@@ -440,6 +481,34 @@ mod tests {
         mem.put(&path, b"something else");
         let (file, found) = open(&mem);
         assert_eq!((file.is_damaged(), found), (true, None));
+    }
+
+    #[test]
+    fn a_checkpoint_overwrites_the_durable_slot_only_after_the_other_is_flushed() {
+        let mem = MemVfs::new();
+        let (mut file, _) = open(&mem);
+        file.write(&state(1)).unwrap();
+        let slots = || {
+            let bytes = mem.read(Path::new(DIR).join(STATE_FILE)).unwrap();
+            let zxid = |slot| decode(slot).unwrap().state.durable.counter();
+            std::collections::BTreeSet::from_iter(bytes.chunks(SLOT_BYTES).map(zxid))
+        };
+        let (slow_flush, result) = std::sync::mpsc::channel();
+        file.flush = Some(Flush { result, is_outdated: false });
+        for counter in 2..=3 {
+            file.advance(&state(counter)).unwrap();
+            assert_eq!(slots(), [1, counter].into());
+        }
+        // That flush began before the last write, so it proves nothing.
+        slow_flush.send(Ok(())).unwrap();
+        for (counter, durable) in [(4, 1), (5, 4), (6, 5)] {
+            file.advance(&state(counter)).unwrap();
+            assert_eq!(slots(), [durable, counter].into());
+        }
+        let (failed_flush, result) = std::sync::mpsc::channel();
+        file.flush = Some(Flush { result, is_outdated: false });
+        failed_flush.send(Err(io::ErrorKind::Other.into())).unwrap();
+        file.advance(&state(7)).unwrap_err();
     }
 
     #[test]

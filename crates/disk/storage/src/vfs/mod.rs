@@ -9,6 +9,7 @@ use std::fmt;
 use std::io;
 use std::ops::Range;
 use std::path::Path;
+use std::sync::mpsc::{Receiver, channel};
 
 pub(crate) use blocks::{BLOCK_BYTES, Blocks};
 pub use mem::{Crash, Fault, MemVfs};
@@ -94,9 +95,21 @@ pub trait Vfs: Send + Sync + fmt::Debug {
     fn sync_later(&self, path: &Path) -> io::Result<()> {
         sync_with_name(self, path)
     }
+    /// As [`VfsFile::sync_data`], but it may return first. The result arrives on the channel.
+    fn start_sync(&self, file: Box<dyn VfsFile>) -> io::Result<Receiver<io::Result<()>>> {
+        let (job, result) = sync_job(file);
+        job();
+        Ok(result)
+    }
     /// Takes the advisory lock of the file `path` (created if missing) and writes `holder` into
     /// it. The lock ends when the returned value is dropped or the process dies.
     fn lock(&self, path: &Path, holder: &str) -> io::Result<Lock>;
+}
+
+fn sync_job(mut file: Box<dyn VfsFile>) -> (impl FnOnce() + Send, Receiver<io::Result<()>>) {
+    let (sender, result) = channel();
+    // The receiver is gone if a later sync has made this one needless.
+    (move || drop(sender.send(file.sync_data())), result)
 }
 
 /// The answer of [`Vfs::lock`].

@@ -8,7 +8,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::{Arc, LazyLock};
+use std::sync::mpsc::Receiver;
 use std::time::UNIX_EPOCH;
 
 use bounded::Limit;
@@ -16,9 +16,6 @@ use bounded::Limit;
 use self::write_behind::WriteBehind;
 use super::blocks::is_whole;
 use super::{Entry, FileId, Lock, OpenMode, Vfs, VfsFile};
-
-/// The most threads that run [`Vfs::sync_later`] at a time.
-const LATE_SYNCS_MAX: usize = 32;
 
 /// The operating system's files.
 #[derive(Debug, Clone, Copy, Default)]
@@ -114,17 +111,20 @@ impl Vfs for OsVfs {
         if cfg!(windows) {
             return super::sync_with_name(self, path);
         }
-        // Each thread holds a reference. While a disk hangs, the kernel's own writeback has to do.
-        static THREADS: LazyLock<Arc<()>> = LazyLock::new(Arc::default);
-        if Arc::strong_count(&THREADS) > LATE_SYNCS_MAX {
-            return Ok(());
+        let path = path.to_owned();
+        let thread = std::thread::Builder::new().name("sync later".to_owned());
+        thread.spawn(move || super::sync_with_name(&OsVfs, &path)).map(drop)
+    }
+
+    fn start_sync(&self, file: Box<dyn VfsFile>) -> io::Result<Receiver<io::Result<()>>> {
+        let (job, result) = super::sync_job(file);
+        // Windows does not replace a file that another thread has open.
+        if cfg!(windows) {
+            job();
+        } else {
+            std::thread::Builder::new().name("sync later".to_owned()).spawn(job)?;
         }
-        let (path, counted) = (path.to_owned(), THREADS.clone());
-        let sync = move || {
-            let _counted = counted;
-            super::sync_with_name(&OsVfs, &path)
-        };
-        std::thread::Builder::new().name("sync later".to_owned()).spawn(sync).map(drop)
+        Ok(result)
     }
 
     fn lock(&self, path: &Path, holder: &str) -> io::Result<Lock> {
