@@ -153,6 +153,7 @@ schedules! {
     gray_hung_leader
     gray_last_choice_votes
     gray_leader_dies_in_sync
+    gray_lone_follower
     gray_needed_last_choice
     gray_new_leader
     gray_no_false_alarm

@@ -189,7 +189,7 @@ impl Election {
     }
 
     /// Whether `voter` is in another search than the one that this server has decided. After a restart
-    /// its round is a lower one.
+    /// its round may be a lower one.
     pub(crate) fn looks_again(&self, voter: ServerId) -> bool {
         self.search_of(voter).is_some_and(Ordering::is_ne)
     }

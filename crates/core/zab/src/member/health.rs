@@ -6,12 +6,12 @@
 
 use std::collections::BTreeSet;
 
-use proto::{ServerId, Zxid};
+use proto::ServerId;
 
 use super::machine::{Member, Role};
 use super::pauses::Pauses;
 use super::rules;
-use super::voters::Report;
+use super::voters::{Report, Service};
 use super::{Notice, Output, Sickness};
 use crate::heartbeat::HeartbeatTimer;
 use crate::history::History;
@@ -36,8 +36,6 @@ pub(super) struct HealthMonitor {
     shared_pauses_until_ms: i64,
     /// The leader for which this server waits in vain, or did until its last role ended.
     waits_for: Option<ServerId>,
-    /// When another voter that had been served last said that it waits for its leader in vain.
-    last_complaint_ms: Option<i64>,
     /// While this server is [unproven](Health::is_unproven): the leader that it last tried to join, or
     /// its own id if it last tried to lead.
     unproven_under: Option<ServerId>,
@@ -64,7 +62,6 @@ impl HealthMonitor {
             shared_pauses_until_ms: i64::MIN,
             waits_for: None,
             unproven_under: None,
-            last_complaint_ms: None,
             asking_since_ms: None,
             cut_off_until_ms: i64::MIN,
             last_cut_off_ms: None,
@@ -88,14 +85,9 @@ impl HealthMonitor {
         self.unproven_under = None;
     }
 
-    /// Notes what has to be remembered of another voter's report after its next one.
-    pub(super) fn note_report(&mut self, report: &Report) {
-        let health = report.health();
-        if health.has_pauses {
+    pub(super) fn note_pauses_elsewhere(&mut self, report: &Report) {
+        if report.health().has_pauses {
             self.shared_pauses_until_ms = report.at_ms.saturating_add(self.limits.patience_ms());
-        }
-        if health.waits_for.is_some() && !health.is_unproven {
-            self.last_complaint_ms = Some(report.at_ms);
         }
     }
 }
@@ -151,11 +143,12 @@ impl Member {
         self.health.last_cut_off_ms.is_some_and(|at_ms| now_ms - at_ms <= timeout_ms)
     }
 
-    /// Whether this server or another waits for the leader in vain. A role that ends now ends for that
-    /// reason, also if the other side has closed the connection first.
-    pub(super) fn is_leader_in_doubt(&self, now_ms: i64) -> bool {
-        let is_recent = |at_ms| now_ms - at_ms <= self.answer_ms();
-        self.health.waits_for.is_some() || self.health.last_complaint_ms.is_some_and(is_recent)
+    /// Whether a voter waits for this server in vain. The last of a quorum to complain leaves at once,
+    /// so its connection may close before its complaint arrives.
+    pub(super) fn is_complained_of(&self, now_ms: i64) -> bool {
+        self.reports.all().any(|(voter, report)| {
+            report.health().waits_for == Some(self.me) && self.has_answered(voter, now_ms)
+        })
     }
 
     /// What this server tells the other voters.
@@ -178,17 +171,33 @@ impl Member {
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
         let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
-        rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, self.commit_point())
+        let fails_alone = |report: &Report| {
+            report.stuck_since.is_some_and(|then| self.has_been_served_since(then, own.at_ms))
+        };
+        rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, fails_alone)
     }
 
-    /// The leader under which this server serves, and its last commit.
-    pub(super) fn commit_point(&self) -> Option<(ServerId, Zxid)> {
-        let point = match &self.role {
+    /// How far this server's leader has come; `None` unless this server serves.
+    pub(super) fn service(&self, now_ms: i64) -> Option<Service> {
+        let (leader, committed) = match &self.role {
             Role::Leading(leader) => (self.me, leader.committed()),
             Role::Learning { leader, learner, .. } => (*leader, learner.committed()),
             Role::Draining | Role::Looking => return None,
         };
-        self.serves().then_some(point)
+        self.serves().then_some(Service { leader, committed, at_ms: now_ms })
+    }
+
+    /// Whether the leader has still worked for this server after `then`. A commit shows that. A heartbeat
+    /// is enough if the leader is silent on both ports now, which may be a short cut.
+    fn has_been_served_since(&self, then: Service, now_ms: i64) -> bool {
+        let Some(now) = self.service(now_ms) else { return false };
+        let is_cut_since = self.out_of_contact_since_ms().is_some_and(|at_ms| then.at_ms < at_ms)
+            && !self.has_answered(now.leader, now_ms);
+        now.leader == then.leader && (then.committed < now.committed || is_cut_since)
+    }
+
+    fn has_answered(&self, server: ServerId, now_ms: i64) -> bool {
+        self.reports.last(server).is_some_and(|report| now_ms - report.at_ms <= self.answer_ms())
     }
 
     /// How long a report about health counts. A question is repeated five times in that time.
@@ -328,7 +337,7 @@ impl Member {
             } else {
                 learner::Ended::LeaderStalled
             };
-            self.stop_following(now_ms, why);
+            self.desert(now_ms, why);
         }
     }
 

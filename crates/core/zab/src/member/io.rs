@@ -237,6 +237,6 @@ pub struct EndedRole {
     pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].
     pub logs_session_moves: bool,
-    /// Whether voters were waiting for its leader in vain. Java would keep such a role until `syncLimit`.
+    /// Whether it ended because voters waited for its leader in vain. Java would keep such a role until `syncLimit`.
     pub is_early: bool,
 }

@@ -41,12 +41,12 @@ impl Member {
         }
         drop_second_hand_list(&mut notification);
         let mut report = Report::of(now_ms, &notification);
-        report.note_stuck(self.reports.last(from), self.commit_point());
+        report.note_stuck(self.reports.last(from), self.service(now_ms));
         let wants_reply = report.status.as_ref().is_some_and(|status| status.wants_reply);
         self.note_server(from, &report);
         let is_voter = from != self.me && self.consulted_quorums().is_voter(from);
         if is_voter {
-            self.health.note_report(&report);
+            self.health.note_pauses_elsewhere(&report);
             self.reports.record(from, report.clone());
             self.yield_to_other_leader(now_ms);
             self.review_health(now_ms, history);

@@ -155,28 +155,22 @@ pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
 
 /// Whether a quorum waits for `leader` in vain, and can elect a successor. Reports count for
 /// `max_age_ms`. A server that was cut off itself counts only voters that have left the leader: the
-/// others may wait for a link that is about to come back. `committed` is this server's leader and its
-/// last commit, if it serves.
+/// others may wait for a link that is about to come back.
+///
+/// A voter `fails_alone` if it could not join while the leader worked for this server. It does not count,
+/// because the fault is likely its own, and it would reach no successor either.
 pub(super) fn is_deserted(
     voters: &Voters<'_>,
     leader: ServerId,
     max_age_ms: i64,
     was_cut_off: bool,
-    committed: Option<(ServerId, Zxid)>,
+    fails_alone: impl Fn(&Report) -> bool,
 ) -> bool {
     let waits = |report: &Report| {
         // A voter that has found nobody better votes for that leader again.
         let votes_for_it = report.state == ServerState::Looking
             && report.vote.is_some_and(|(candidate, _)| candidate == leader);
         report.health().waits_for == Some(leader) && !votes_for_it
-    };
-    // The leader has committed while this voter could not join it. So the fault is likely the voter's,
-    // and it would reach no successor either.
-    let fails_alone = |report: &Report| {
-        report
-            .stuck_since
-            .zip(committed)
-            .is_some_and(|(then, now)| then.0 == now.0 && then.1 < now.1)
     };
     // A voter that looks for a leader or has another may also be about to join, so it counts only for a
     // server that waits itself.

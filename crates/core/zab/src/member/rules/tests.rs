@@ -400,7 +400,8 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
             let own = voter(ServerState::Following, waits_here, 1000);
             let other = voter(state, waits_there, if is_old { 299 } else { 300 });
             let [found, if_cut_off] = with_reports([own, other, None], |voters| {
-                [false, true].map(|was_cut_off| is_deserted(voters, leader, 700, was_cut_off, None))
+                [false, true]
+                    .map(|was_cut_off| is_deserted(voters, leader, 700, was_cut_off, |_| false))
             });
             let expected = waits_here && !is_old && (waits_there || state == ServerState::Looking);
             assert_eq!(found, expected, "{state:?} {waits_here} {waits_there} {is_old}");
@@ -409,26 +410,21 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
     }
     for (kind, can_elect) in [(Kind::Sure(1), true), (Kind::OtherEnsemble, false)] {
         let all = [voter(ServerState::Following, true, 0), report(ServerId(2), kind), None];
-        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false, None));
+        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false, |_| false));
         assert_eq!(found, can_elect, "{kind:?}");
     }
-    let unproven = |complains| {
-        let mut report = voter(ServerState::Looking, complains, 0).unwrap();
-        report.status.as_mut().unwrap().health.as_mut().unwrap().is_unproven = true;
-        report.note_stuck(None, Some((leader, Zxid(5))));
-        Some(report)
-    };
-    for (complains, committed, expected) in
-        [(false, 5, true), (false, 6, false), (true, 5, true), (true, 6, false)]
-    {
-        let all = [voter(ServerState::Following, true, 0), unproven(complains), None];
-        let point = Some((leader, Zxid(committed)));
-        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false, point));
-        assert_eq!(found, expected, "{complains} {committed}");
+    for complains in [false, true] {
+        let all = [
+            voter(ServerState::Following, true, 0),
+            voter(ServerState::Looking, complains, 0),
+            None,
+        ];
+        let is_other = |report: &Report| report.state == ServerState::Looking;
+        assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false, is_other)));
     }
     let mut complaining = voter(ServerState::Looking, true, 0).unwrap();
     complaining.status.as_mut().unwrap().ensemble =
         Some(EnsembleId { value: 3, is_confirmed: true });
     let all = [voter(ServerState::Following, true, 0), Some(complaining), None];
-    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false, None)));
+    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false, |_| false)));
 }
