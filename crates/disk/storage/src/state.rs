@@ -235,7 +235,7 @@ impl StateFile {
     }
 
     /// Writes a state that only knows more of the same history, and does not wait for its flush: on a
-    /// slow disk that would double the wait of a transaction. The next call reports a failed flush.
+    /// slow disk that would double the wait of a transaction. A later call reports a failed flush.
     pub fn advance(&mut self, state: &State) -> Result<()> {
         let path = self.dir.join(STATE_FILE);
         self.collect_flush().map_err(Error::io("sync", &path))?;

@@ -152,6 +152,7 @@ schedules! {
     gray_healed_links
     gray_hung_leader
     gray_last_choice_votes
+    gray_last_follower_dies
     gray_leader_dies_in_sync
     gray_lone_follower
     gray_needed_last_choice

@@ -143,11 +143,13 @@ impl Member {
         self.health.last_cut_off_ms.is_some_and(|at_ms| now_ms - at_ms <= timeout_ms)
     }
 
-    /// Whether a voter waits for this server in vain. The last of a quorum to complain leaves at once,
-    /// so its connection may close before its complaint arrives.
+    /// Whether a voter that counts waits for this server in vain. One complaint is enough, because the last
+    /// voter of a quorum leaves at once, and its connection may close before its complaint arrives.
     pub(super) fn is_complained_of(&self, now_ms: i64) -> bool {
         self.reports.all().any(|(voter, report)| {
-            report.health().waits_for == Some(self.me) && self.has_answered(voter, now_ms)
+            report.health().waits_for == Some(self.me)
+                && self.has_answered(voter, now_ms)
+                && !self.fails_alone(report, now_ms)
         })
     }
 
@@ -171,26 +173,30 @@ impl Member {
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
         let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
-        let fails_alone = |report: &Report| {
-            report.stuck_since.is_some_and(|then| self.has_been_served_since(then, own.at_ms))
-        };
+        let fails_alone = |report: &Report| self.fails_alone(report, own.at_ms);
         rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, fails_alone)
     }
 
-    /// How far this server's leader has come; `None` unless this server serves.
+    /// How far this server's leader has come; `None` unless this server serves. A leader still has it at
+    /// the moment at which its role ends.
     pub(super) fn service(&self, now_ms: i64) -> Option<Service> {
         let (leader, committed) = match &self.role {
-            Role::Leading(leader) => (self.me, leader.committed()),
-            Role::Learning { leader, learner, .. } => (*leader, learner.committed()),
-            Role::Draining | Role::Looking => return None,
+            Role::Leading(leader) if leader.was_established() => (self.me, leader.committed()),
+            Role::Learning { leader, learner, .. } if learner.serves() => {
+                (*leader, learner.committed())
+            }
+            _ => return None,
         };
-        self.serves().then_some(Service { leader, committed, at_ms: now_ms })
+        Some(Service { leader, committed, at_ms: now_ms })
     }
 
-    /// Whether the leader has still worked for this server after `then`. A commit shows that. A heartbeat
-    /// is enough if the leader is silent on both ports now, which may be a short cut.
-    fn has_been_served_since(&self, then: Service, now_ms: i64) -> bool {
-        let Some(now) = self.service(now_ms) else { return false };
+    /// Whether the leader has worked for this server since the voter could not join it. A commit shows
+    /// that. So does a heartbeat, during what may be a short cut: a follower then hears the leader on
+    /// neither port, and a leader has no quorum.
+    fn fails_alone(&self, report: &Report, now_ms: i64) -> bool {
+        let (Some(then), Some(now)) = (report.stuck_since, self.service(now_ms)) else {
+            return false;
+        };
         let is_cut_since = self.out_of_contact_since_ms().is_some_and(|at_ms| then.at_ms < at_ms)
             && !self.has_answered(now.leader, now_ms);
         now.leader == then.leader && (then.committed < now.committed || is_cut_since)

@@ -237,6 +237,7 @@ pub struct EndedRole {
     pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].
     pub logs_session_moves: bool,
-    /// Whether it ended because voters waited for its leader in vain. Java would keep such a role until `syncLimit`.
+    /// Whether Java may have kept it until `syncLimit`: this server has left its leader for a successor, or
+    /// led while a voter waited for it in vain.
     pub is_early: bool,
 }

@@ -614,7 +614,7 @@ impl Member {
         self.end_role(now_ms);
     }
 
-    /// Leaves a leader that a quorum waits for in vain.
+    /// Leaves a leader for a successor, before Java's limits would end the role.
     pub(super) fn desert(&mut self, now_ms: i64, why: learner::Ended) {
         self.stop_following(now_ms, why);
         self.ended_role.is_early = true;
@@ -631,6 +631,7 @@ impl Member {
     pub(super) fn end_role(&mut self, now_ms: i64) {
         let cut_off_since_ms = self.out_of_contact_since_ms();
         let was_cut_off = self.was_cut_off(now_ms);
+        let is_complained_of = self.is_complained_of(now_ms);
         let leader_lag_ms = self.leader().map_or(0, |leader| leader.overdue_disk_lag_ms(now_ms));
         let role = std::mem::replace(&mut self.role, Role::Draining);
         if matches!(role, Role::Draining | Role::Looking) {
@@ -651,7 +652,7 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: leader_lag_ms,
                 logs_session_moves: self.settings.limits.keeps_clients,
-                is_early: self.is_complained_of(now_ms),
+                is_early: is_complained_of,
             },
         };
         if self.ended_role.disk_lag_ms > self.settings.limits.patience_ms() {
