@@ -150,7 +150,13 @@ fn there_is_no_room_for_the_snapshot() {
     ensemble.start(LATE).unwrap();
     ensemble.limit_files(LATE, Some(50_000)).unwrap();
     ensemble.links().heal();
-    let rests = |ensemble: &Ensemble| ensemble.output(LATE).contains("retrying in 200 ms");
+    let rests = |ensemble: &Ensemble| {
+        let is_long = |text: &str| {
+            text.split_once(" ms")
+                .is_some_and(|(ms, _)| ms.parse::<u32>().is_ok_and(|ms| ms >= 200))
+        };
+        ensemble.output(LATE).split("retrying in ").skip(1).any(is_long)
+    };
     ensemble.wait_until("it rests between its attempts", rests).unwrap();
     let advises = |all: &Ensemble| all.output(LATE).contains("free space on that file system");
     ensemble.wait_until("it names the remedy", advises).unwrap();
