@@ -9,7 +9,7 @@ use proto::Zxid;
 use crate::names::zxid_of;
 use crate::snapshot::{SnapshotReader, valid_snapshots};
 use crate::vfs::Vfs;
-use crate::{DataDirs, Error, Keep, NamedFile, Result, log, logs, pending, snapshots, state};
+use crate::{DataDirs, Error, Keep, NamedFile, Result, log, logs, pending, snapshots};
 
 /// A purge keeps at least this many snapshots, as in Java.
 pub const RETAIN_MIN: usize = 3;
@@ -48,7 +48,6 @@ pub fn purge(vfs: &dyn Vfs, dirs: &DataDirs, retain: usize) -> Result<Vec<Remove
 /// The last step of [`purge`], for the files that a leader's snapshot has replaced. Their snapshots
 /// count as the oldest among the `retain`, so the same files go as in Java, which leaves them in place.
 /// The newest `spared` of them stay in any case, with their logs.
-/// All stay during a dispute about the tree that has replaced them, because they may hold the right one.
 pub fn purge_replaced(
     vfs: &dyn Vfs,
     dirs: &DataDirs,
@@ -60,9 +59,6 @@ pub fn purge_replaced(
     let exists = |dir: &Path| vfs.metadata(dir).is_ok();
     // An unfinished installation is still moving files there.
     if !exists(&snap_dir) || !exists(&log_dir) || pending::exists(vfs, dirs)? {
-        return Ok(Vec::new());
-    }
-    if state::is_disputed(vfs, &dirs.snap_dir())? {
         return Ok(Vec::new());
     }
     let in_use = valid_snapshots(vfs, &dirs.snap_dir())?.len();

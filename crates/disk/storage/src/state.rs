@@ -330,11 +330,6 @@ pub(crate) fn sync(vfs: &dyn Vfs, snap_dir: &Path) -> Result<()> {
     }
 }
 
-/// [`State::is_disputed`] of the file in `snap_dir`.
-pub(crate) fn is_disputed(vfs: &dyn Vfs, snap_dir: &Path) -> Result<bool> {
-    Ok(read(vfs, &snap_dir.join(STATE_FILE))?.is_some_and(|slot| slot.state.is_disputed))
-}
-
 fn slot_offset(sequence: i64) -> u64 {
     (sequence as u64 % 2) * SLOT_BYTES as u64
 }

@@ -92,13 +92,9 @@ impl Member {
         self.verification.digests.differs
     }
 
-    /// Whether this tree has differed from another and no quorum has confirmed either since, or the tree of
-    /// this server's leader does not match its own log.
+    /// Whether this tree has differed from another, and no quorum has confirmed either since.
     pub(super) fn has_unsettled_difference(&self) -> bool {
-        let of_leader = self.learner().and_then(|(_, leader)| self.reports.last(leader));
-        let leader_differs =
-            of_leader.and_then(|report| report.status.as_ref()).is_some_and(|it| it.digest_differs);
-        self.knows_of_mismatch() || self.recovered.disputed_at.is_some() || leader_differs
+        self.knows_of_mismatch() || self.recovered.disputed_at.is_some()
     }
 
     /// See [`super::Recovered::copy_of`].

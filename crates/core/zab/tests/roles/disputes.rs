@@ -68,15 +68,6 @@ fn a_snapshot_sets_the_files_aside_after_a_voter_has_had_another_tree() {
 }
 
 #[test]
-fn a_snapshot_of_a_leader_with_a_mismatch_sets_the_files_aside() {
-    for digest_differs in [false, true] {
-        let mut script = joining(Digests::default());
-        script.notify(3, Leading, 3, 2, Some(Status { digest_differs, ..Status::default() }));
-        assert_eq!(sets_files_aside(script), digest_differs);
-    }
-}
-
-#[test]
 fn a_stored_dispute_lasts_until_a_quorum_has_the_same_tree_at_its_zxid() {
     let (earlier, zxid) = (Zxid::new(1, 4), Zxid::new(1, 5));
     for (agreed, is_decided) in [(earlier, false), (zxid, true)] {

@@ -60,10 +60,6 @@ fn replaced_files_stay_while_they_are_among_the_retained_snapshots() {
     }
     storage::purge_replaced(&vfs, &files.dirs, 3, 1).unwrap();
     assert!(vfs.read(REPLACED_LOG).is_ok());
-    disk.execute(StorageCommand::Dispute(Some(Zxid::new(1, 12)))).unwrap();
-    storage::purge(&vfs, &files.dirs, 3).unwrap();
-    assert!(vfs.read(REPLACED_LOG).is_ok(), "they may hold the right tree");
-    disk.execute(StorageCommand::Dispute(None)).unwrap();
     storage::purge(&vfs, &files.dirs, 3).unwrap();
     assert!(vfs.read(REPLACED_LOG).is_err());
     assert_eq!(start(&vfs).1.copy_of, None);

@@ -2,9 +2,9 @@
 
 use persistence::{Loaded, OpenError, Opened, Scope};
 use proto::Zxid;
+use storage::SET_ASIDE_FOLDERS;
 use storage::log::LogChain;
 use storage::vfs::Vfs;
-use storage::{Keep, SET_ASIDE_FOLDERS, StateFile};
 use tree::DataTree;
 use zab::integrity::Recovered;
 
@@ -66,11 +66,7 @@ impl Drive {
 
     /// The trees that an operator would get from the files that were set aside, up to `zxid`.
     pub(crate) fn trees_set_aside(&self, zxid: Zxid) -> impl Iterator<Item = DataTree> {
-        // Replaced files count only while no purge removes them.
-        let state = StateFile::open(self.files.vfs.clone(), &self.files.dirs.snap_dir());
-        let is_disputed = matches!(state, Ok((_, Some(state))) if state.is_disputed);
-        let replaced = is_disputed.then_some(Keep::UntilPurged.folder());
-        SET_ASIDE_FOLDERS.into_iter().chain(replaced).filter_map(move |folder| {
+        SET_ASIDE_FOLDERS.into_iter().filter_map(move |folder| {
             let dirs = &self.files.dirs;
             let copy = Drive::empty(dirs.clone(), self.files.log, true);
             for dir in [dirs.snap_dir(), dirs.log_dir()] {
