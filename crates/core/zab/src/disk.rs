@@ -56,8 +56,10 @@ pub enum DiskCommand {
 pub struct SnapshotOrigin {
     /// Becomes [`crate::integrity::Recovered::copy_of`].
     pub leader: Option<ServerId>,
-    /// Whether the old history is known to differ from the leader's, by a transaction or by a digest.
+    /// Whether the old history is known to differ from the leader's, by a transaction.
     pub is_other_history: bool,
+    /// Whether the old tree has differed from another, and no quorum has decided which is right.
+    pub is_disputed: bool,
 }
 
 /// What survives a power loss from now on: file, size, name and directory are synced.

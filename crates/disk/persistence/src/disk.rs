@@ -317,9 +317,10 @@ impl Disk {
 
     /// For a usable history that a snapshot replaces.
     fn how_to_keep(&self, origin: SnapshotOrigin) -> Option<Keep> {
+        let may_be_last_right = origin.is_disputed && !self.is_copy_beside(Keep::SetAside);
         if self.state.is_damaged() || self.durable == Zxid::ZERO {
             None
-        } else if origin.is_other_history || self.state.is_unsynchronized {
+        } else if origin.is_other_history || may_be_last_right || self.state.is_unsynchronized {
             Some(Keep::SetAside)
         } else if origin.leader.is_none() || self.is_copy_beside(Keep::UntilPurged) {
             None

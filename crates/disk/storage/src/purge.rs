@@ -41,7 +41,8 @@ impl Removed {
 pub fn purge(vfs: &dyn Vfs, dirs: &DataDirs, retain: usize) -> Result<Vec<Removed>> {
     let Some(kept) = oldest_kept(vfs, dirs, retain)? else { return Ok(Vec::new()) };
     let mut removed = remove_before(vfs, dirs, kept.zxid)?;
-    removed.extend(purge_replaced(vfs, dirs, retain, 0)?);
+    // If a leader's snapshot was wrong, the tree that it replaced may be the last right one.
+    removed.extend(purge_replaced(vfs, dirs, retain, 1)?);
     Ok(removed)
 }
 

@@ -40,7 +40,7 @@ fn sets_files_aside(mut script: Script) -> bool {
         Output::Disk(DiskCommand::InstallSnapshot { origin, .. }) => Some(origin),
         _ => None,
     });
-    origin.expect("the snapshot is installed").is_other_history
+    origin.expect("the snapshot is installed").is_disputed
 }
 
 #[test]

@@ -30,7 +30,7 @@ fn receive(vfs: &MemVfs, disk: &mut Disk, is_other_history: bool) -> StorageComm
     let (incoming, digest) = files(vfs).receive_snapshot(zxid, &mut &sent[..]).unwrap();
     assert_eq!(digest, stated);
     disk.stage(Box::new(incoming));
-    let origin = SnapshotOrigin { leader: LEADER, is_other_history };
+    let origin = SnapshotOrigin { leader: LEADER, is_other_history, is_disputed: false };
     StorageCommand::Install { zxid, upto: zxid, committed: zxid, origin }
 }
 
@@ -58,9 +58,9 @@ fn replaced_files_stay_while_they_are_among_the_retained_snapshots() {
         disk.commit().unwrap();
         write_snapshot(&files, 0).unwrap();
     }
-    storage::purge_replaced(&vfs, &files.dirs, 3, 1).unwrap();
-    assert!(vfs.read(REPLACED_LOG).is_ok());
     storage::purge(&vfs, &files.dirs, 3).unwrap();
+    assert!(vfs.read(REPLACED_LOG).is_ok(), "the newest goes only when space is short");
+    storage::purge_replaced(&vfs, &files.dirs, 3, 0).unwrap();
     assert!(vfs.read(REPLACED_LOG).is_err());
     assert_eq!(start(&vfs).1.copy_of, None);
 }
@@ -109,6 +109,18 @@ fn a_crash_neither_loses_the_old_files_nor_hides_the_copy() {
                 break;
             }
         }
+    }
+}
+
+#[test]
+fn copies_in_a_dispute_do_not_displace_the_files_that_were_set_aside() {
+    let (vfs, mut disk) = ten_writes();
+    for _ in 0..3 {
+        let mut install = receive(&vfs, &mut disk, false);
+        let StorageCommand::Install { origin, .. } = &mut install else { unreachable!() };
+        origin.is_disputed = true;
+        disk.execute(install).unwrap();
+        assert!(vfs.read(KEPT_LOG).is_ok());
     }
 }
 

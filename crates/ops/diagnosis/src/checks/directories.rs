@@ -88,7 +88,8 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
                     Severity::Hint,
                     &format!("{} MiB that a leader's snapshot has replaced are kept here", mib()),
                 )
-                .fix("They are needed only if that snapshot was wrong. Otherwise you can delete them."),
+                .fix("They are needed only if that snapshot was wrong. Delete them only when the ensemble has all the \
+                     data that you expect."),
                 _ if evidence.is_in_use(data) => continue,
                 "incoming" if file.is_dir => found_with(
                     Severity::Risk,

@@ -191,7 +191,8 @@ impl Disk {
 
     pub fn install(&mut self, incoming: Files, origin: SnapshotOrigin) {
         if !self.is_damaged() && self.files.last() > Zxid::ZERO {
-            if origin.is_other_history || self.is_unsynchronized {
+            let may_be_last_right = origin.is_disputed && !self.is_copy_beside(self.set_aside[0]);
+            if origin.is_other_history || may_be_last_right || self.is_unsynchronized {
                 self.set_files_aside();
             } else if origin.leader.is_some() && !self.is_copy_beside(self.replaced) {
                 self.replaced = Some(self.files.values());

@@ -2,9 +2,9 @@
 
 use persistence::{Loaded, OpenError, Opened, Scope};
 use proto::Zxid;
-use storage::SET_ASIDE_FOLDERS;
 use storage::log::LogChain;
 use storage::vfs::Vfs;
+use storage::{Keep, SET_ASIDE_FOLDERS};
 use tree::DataTree;
 use zab::integrity::Recovered;
 
@@ -64,19 +64,21 @@ impl Drive {
         if rng.chance(500) { self.kill(rng) } else { self.lose_power(rng) }
     }
 
-    /// The trees that an operator would get from the files that were set aside, up to `zxid`.
+    /// The trees that an operator would get from the files that were set aside or replaced, up to `zxid`.
     pub(crate) fn trees_set_aside(&self, zxid: Zxid) -> impl Iterator<Item = DataTree> {
-        SET_ASIDE_FOLDERS.into_iter().filter_map(move |folder| {
-            let dirs = &self.files.dirs;
-            let copy = Drive::empty(dirs.clone(), self.files.log, true);
-            for dir in [dirs.snap_dir(), dirs.log_dir()] {
-                for file in self.vfs.list(&dir.join(folder)).ok()? {
-                    let bytes = self.vfs.read(dir.join(folder).join(&file.name)).ok()?;
-                    copy.vfs.put(dir.join(&file.name), &bytes);
+        SET_ASIDE_FOLDERS.into_iter().chain([Keep::UntilPurged.folder()]).filter_map(
+            move |folder| {
+                let dirs = &self.files.dirs;
+                let copy = Drive::empty(dirs.clone(), self.files.log, true);
+                for dir in [dirs.snap_dir(), dirs.log_dir()] {
+                    for file in self.vfs.list(&dir.join(folder)).ok()? {
+                        let bytes = self.vfs.read(dir.join(folder).join(&file.name)).ok()?;
+                        copy.vfs.put(dir.join(&file.name), &bytes);
+                    }
                 }
-            }
-            Some(copy.files.load(Scope::UpTo(zxid)).ok()?.tree)
-        })
+                Some(copy.files.load(Scope::UpTo(zxid)).ok()?.tree)
+            },
+        )
     }
 
     fn open(&self) -> Result<Opened, OpenError> {
