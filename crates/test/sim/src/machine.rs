@@ -41,7 +41,7 @@ pub(crate) struct Server {
     pub(crate) reconnects_ms: BTreeMap<SessionId, i64>,
     /// Since when nothing is sent to clients, on the clock of the world.
     pub(crate) paused_since_ms: Option<i64>,
-    /// Whether the pause began where Java would have kept its role.
+    /// Whether the leader before the present pause was left where Java would have stayed with it.
     pub(crate) has_left_early: bool,
     /// Whether it waits for its disk between two roles.
     pub(crate) is_draining: bool,

@@ -4,9 +4,9 @@
 //! Synchronization answers the requests that were committed, and the others are submitted again.
 //!
 //! Clients are kept only while a new leader is likely: for one heartbeat timeout, for a third of that
-//! if no quorum answers, and not at all if this server's own disk was stuck when its role ended. A server
-//! that has given up its role early keeps them for as long as it would have in that role, so an election
-//! that fails costs no connection.
+//! if no quorum answers, and not at all if this server's own disk was stuck when its role ended. If their
+//! leader was left early, where Java would have stayed with it, the first two limits do not apply, so a slow
+//! election costs no connection.
 //!
 //! Invariant: no pause lasts beyond `syncLimit` after the last contact with the leader, when Java
 //! would give up a silent leader.
@@ -87,6 +87,8 @@ pub(crate) struct Pause {
     contact_ms: i64,
     /// When all connections are closed.
     until_ms: i64,
+    /// When all are closed unless their leader was left early; `None` once that was checked.
+    leader_due_ms: Option<i64>,
     /// When all are closed unless a quorum has answered; `None` once that was checked.
     quorum_due_ms: Option<i64>,
     /// When each connection is closed for the sake of its session.
@@ -203,12 +205,19 @@ impl KeptClients {
     }
 
     /// The connections to close now. Call it only during a pause.
-    pub(crate) fn take_overdue(&mut self, now_ms: i64, reaches_quorum: bool) -> Overdue {
+    pub(crate) fn take_overdue(
+        &mut self,
+        now_ms: i64,
+        reaches_quorum: bool,
+        has_left_early: bool,
+    ) -> Overdue {
         let pause = self.pause.as_mut().expect("only paused clients have deadlines");
         let is_due = |deadline: &Deadline| deadline.at_ms <= now_ms;
         let needs_quorum = pause.quorum_due_ms.take_if(|due_ms| *due_ms <= now_ms).is_some();
+        let needs_leader = pause.leader_due_ms.take_if(|due_ms| *due_ms <= now_ms).is_some();
+        let is_hopeless = needs_leader || (needs_quorum && !reaches_quorum);
         let has_none_left = !pause.accepts_new && pause.deadlines.last().is_none_or(is_due);
-        if now_ms >= pause.until_ms || (needs_quorum && !reaches_quorum) || has_none_left {
+        if now_ms >= pause.until_ms || (is_hopeless && !has_left_early) || has_none_left {
             return Overdue::All;
         }
         let mut overdue = BTreeSet::new();
@@ -259,7 +268,10 @@ impl KeptClients {
     pub(crate) fn due_ms(&self) -> Option<i64> {
         let pause = self.pause.as_ref()?;
         let first_ms = pause.deadlines.first().map(|deadline| deadline.at_ms);
-        [first_ms, pause.quorum_due_ms, Some(pause.until_ms)].into_iter().flatten().min()
+        [first_ms, pause.quorum_due_ms, pause.leader_due_ms, Some(pause.until_ms)]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     pub(crate) fn is_enabled(&self) -> bool {
@@ -311,13 +323,12 @@ impl KeptClients {
 
     fn new_pause(&self, ended: EndedRole, is_transfer: bool, now_ms: i64) -> Pause {
         let contact_ms = if is_transfer { now_ms } else { ended.contact_ms };
-        let wait_ms = if ended.is_early { self.sync_ms } else { self.leader_wait_ms };
-        let leader_due_ms = now_ms.saturating_add(wait_ms);
         let quorum_due_ms = now_ms + self.leader_wait_ms / QUORUM_WAIT_DIVISOR;
         Pause {
             epoch: ended.epoch,
             contact_ms,
-            until_ms: leader_due_ms.min(contact_ms.saturating_add(self.sync_ms)),
+            until_ms: contact_ms.saturating_add(self.sync_ms),
+            leader_due_ms: Some(now_ms.saturating_add(self.leader_wait_ms)),
             // A transfer needs no votes, and a server that was cut off first has to connect again.
             quorum_due_ms: (!is_transfer && !ended.was_cut_off).then_some(quorum_due_ms),
             deadlines: BTreeSet::new(),

@@ -154,7 +154,8 @@ impl Peer {
     fn close_overdue_clients(&mut self) {
         let now_ms = self.now.monotonic_ms;
         let Ensemble { kept, member, .. } = self.ensemble_mut();
-        let overdue = match kept.take_overdue(now_ms, member.election().reaches_quorum()) {
+        let reaches_quorum = member.election().reaches_quorum();
+        let overdue = match kept.take_overdue(now_ms, reaches_quorum, member.has_left_early()) {
             Overdue::All => return self.close_kept_clients(NotKept::Timeout),
             Overdue::Only(conns) => conns,
         };

@@ -91,13 +91,7 @@ mod tests {
     fn report(zxid: i64, digest: i64, digest_differs: bool) -> Report {
         let digests = vec![(Zxid(zxid), digest)];
         let status = Status { digests, digest_differs, ..Status::default() };
-        Report {
-            at_ms: 0,
-            state: ServerState::Following,
-            vote: None,
-            status: Some(status),
-            stuck_since: None,
-        }
+        Report { at_ms: 0, state: ServerState::Following, vote: None, status: Some(status) }
     }
 
     #[test]

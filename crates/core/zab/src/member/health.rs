@@ -11,7 +11,7 @@ use proto::ServerId;
 use super::machine::{Member, Role};
 use super::pauses::Pauses;
 use super::rules;
-use super::voters::{Report, Service};
+use super::voters::Report;
 use super::{Notice, Output, Sickness};
 use crate::heartbeat::HeartbeatTimer;
 use crate::history::History;
@@ -39,6 +39,10 @@ pub(super) struct HealthMonitor {
     /// While this server is [unproven](Health::is_unproven): the leader that it last tried to join, or
     /// its own id if it last tried to lead.
     unproven_under: Option<ServerId>,
+    /// The last established leader of this server, which may be the server itself.
+    last_leader: Option<ServerId>,
+    /// Whether this server has left a leader for a successor since then.
+    has_deserted: bool,
     /// Since when this server asks the other voters whether its role should end.
     asking_since_ms: Option<i64>,
     /// Until when the links of this server are taken to be coming back.
@@ -62,6 +66,8 @@ impl HealthMonitor {
             shared_pauses_until_ms: i64::MIN,
             waits_for: None,
             unproven_under: None,
+            last_leader: None,
+            has_deserted: false,
             asking_since_ms: None,
             cut_off_until_ms: i64::MIN,
             last_cut_off_ms: None,
@@ -82,7 +88,8 @@ impl HealthMonitor {
 
     /// The present role has an established leader.
     pub(super) fn note_established(&mut self) {
-        self.unproven_under = None;
+        self.last_leader = self.unproven_under.take();
+        self.has_deserted = false;
     }
 
     pub(super) fn note_pauses_elsewhere(&mut self, report: &Report) {
@@ -96,6 +103,11 @@ impl Member {
     /// Whether this server has lately given way.
     pub fn has_given_way(&self) -> bool {
         self.health.given_way_until_ms.is_some()
+    }
+
+    /// See [`Health::is_unproven`].
+    pub fn is_unproven(&self) -> bool {
+        self.health.unproven_under.is_some()
     }
 
     /// Whether this server's process stands still for over a third of the time.
@@ -143,14 +155,17 @@ impl Member {
         self.health.last_cut_off_ms.is_some_and(|at_ms| now_ms - at_ms <= timeout_ms)
     }
 
-    /// Whether a voter that counts waits for this server in vain. One complaint is enough, because the last
-    /// voter of a quorum leaves at once, and its connection may close before its complaint arrives.
-    pub(super) fn is_complained_of(&self, now_ms: i64) -> bool {
-        self.reports.all().any(|(voter, report)| {
-            report.health().waits_for == Some(self.me)
-                && self.has_answered(voter, now_ms)
-                && !self.fails_alone(report, now_ms)
-        })
+    /// Whether the leader under which this server last served was left for a successor, where Java would
+    /// have stayed with it. This server has found that itself, or that leader says so.
+    pub fn has_left_early(&self) -> bool {
+        let has_given_way = match self.health.last_leader {
+            Some(leader) if leader == self.me => self.has_given_way(),
+            Some(leader) => self.reports.last(leader).is_some_and(|report| {
+                report.health().has_given_way && report.state != ServerState::Leading
+            }),
+            None => false,
+        };
+        self.health.has_deserted || has_given_way
     }
 
     /// What this server tells the other voters.
@@ -161,7 +176,7 @@ impl Member {
             has_given_way: self.has_given_way(),
             has_pauses: self.health.pauses.are_noticeable(),
             serves: self.serves(),
-            is_unproven: self.health.unproven_under.is_some(),
+            is_unproven: self.is_unproven(),
         })
     }
 
@@ -173,37 +188,10 @@ impl Member {
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
         let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
-        let fails_alone = |report: &Report| self.fails_alone(report, own.at_ms);
-        rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, fails_alone)
-    }
-
-    /// How far this server's leader has come; `None` unless this server serves. A leader still has it at
-    /// the moment at which its role ends.
-    pub(super) fn service(&self, now_ms: i64) -> Option<Service> {
-        let (leader, committed) = match &self.role {
-            Role::Leading(leader) if leader.was_established() => (self.me, leader.committed()),
-            Role::Learning { leader, learner, .. } if learner.serves() => {
-                (*leader, learner.committed())
-            }
-            _ => return None,
-        };
-        Some(Service { leader, committed, at_ms: now_ms })
-    }
-
-    /// Whether the leader has worked for this server since the voter could not join it. A commit shows
-    /// that. So does a heartbeat, during what may be a short cut: a follower then hears the leader on
-    /// neither port, and a leader has no quorum.
-    fn fails_alone(&self, report: &Report, now_ms: i64) -> bool {
-        let (Some(then), Some(now)) = (report.stuck_since, self.service(now_ms)) else {
-            return false;
-        };
-        let is_cut_since = self.out_of_contact_since_ms().is_some_and(|at_ms| then.at_ms < at_ms)
-            && !self.has_answered(now.leader, now_ms);
-        now.leader == then.leader && (then.committed < now.committed || is_cut_since)
-    }
-
-    fn has_answered(&self, server: ServerId, now_ms: i64) -> bool {
-        self.reports.last(server).is_some_and(|report| now_ms - report.at_ms <= self.answer_ms())
+        // Until Java's limit, a server that serves risks no election that may fail.
+        let needs_proof = self.serves()
+            && !self.learner().is_some_and(|(learner, _)| learner.has_waited_for_sync_limit());
+        rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, needs_proof)
     }
 
     /// How long a report about health counts. A question is repeated five times in that time.
@@ -343,7 +331,8 @@ impl Member {
             } else {
                 learner::Ended::LeaderStalled
             };
-            self.desert(now_ms, why);
+            self.health.has_deserted = true;
+            self.stop_following(now_ms, why);
         }
     }
 

@@ -237,7 +237,4 @@ pub struct EndedRole {
     pub disk_lag_ms: i64,
     /// See [`crate::wire::Upstream::logs_session_moves`].
     pub logs_session_moves: bool,
-    /// Whether Java may have kept it until `syncLimit`: this server has left its leader for a successor, or
-    /// led while a voter waited for it in vain.
-    pub is_early: bool,
 }

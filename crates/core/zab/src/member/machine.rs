@@ -516,7 +516,7 @@ impl Member {
                 }
                 if let DiskCommand::InstallSnapshot { origin, .. } = &mut command {
                     // These files may hold the last right tree.
-                    origin.is_other_history |= self.has_unsettled_difference();
+                    origin.is_disputed = self.has_unsettled_difference();
                     self.recovered.copy_of = origin.leader;
                     self.verification = Verification::default();
                 }
@@ -614,12 +614,6 @@ impl Member {
         self.end_role(now_ms);
     }
 
-    /// Leaves a leader for a successor, before Java's limits would end the role.
-    pub(super) fn desert(&mut self, now_ms: i64, why: learner::Ended) {
-        self.stop_following(now_ms, why);
-        self.ended_role.is_early = true;
-    }
-
     /// The next election begins once no disk write is in flight.
     pub(super) fn drain(&mut self, now_ms: i64) {
         self.role = Role::Draining;
@@ -631,7 +625,6 @@ impl Member {
     pub(super) fn end_role(&mut self, now_ms: i64) {
         let cut_off_since_ms = self.out_of_contact_since_ms();
         let was_cut_off = self.was_cut_off(now_ms);
-        let is_complained_of = self.is_complained_of(now_ms);
         let leader_lag_ms = self.leader().map_or(0, |leader| leader.overdue_disk_lag_ms(now_ms));
         let role = std::mem::replace(&mut self.role, Role::Draining);
         if matches!(role, Role::Draining | Role::Looking) {
@@ -644,7 +637,6 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: learner.disk_lag_ms(now_ms),
                 logs_session_moves: learner.upstream().logs_session_moves,
-                is_early: false,
             },
             _ => EndedRole {
                 epoch: self.current_epoch(),
@@ -652,7 +644,6 @@ impl Member {
                 was_cut_off,
                 disk_lag_ms: leader_lag_ms,
                 logs_session_moves: self.settings.limits.keeps_clients,
-                is_early: is_complained_of,
             },
         };
         if self.ended_role.disk_lag_ms > self.settings.limits.patience_ms() {

@@ -40,8 +40,7 @@ impl Member {
             return;
         }
         drop_second_hand_list(&mut notification);
-        let mut report = Report::of(now_ms, &notification);
-        report.note_stuck(self.reports.last(from), self.service(now_ms));
+        let report = Report::of(now_ms, &notification);
         let wants_reply = report.status.as_ref().is_some_and(|status| status.wants_reply);
         self.note_server(from, &report);
         let is_voter = from != self.me && self.consulted_quorums().is_voter(from);
@@ -177,7 +176,7 @@ impl Member {
     pub(super) fn own_report(&self, now_ms: i64, history: &dyn History) -> Report {
         let status = Some(self.status(false, history));
         let vote = self.election.notification().and_then(|own| Report::of(now_ms, &own).vote);
-        Report { at_ms: now_ms, state: self.state(), vote, status, stuck_since: None }
+        Report { at_ms: now_ms, state: self.state(), vote, status }
     }
 
     fn status(&self, wants_reply: bool, history: &dyn History) -> Status {

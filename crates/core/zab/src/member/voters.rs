@@ -22,37 +22,13 @@ pub(super) struct Report {
     pub(super) vote: Option<(ServerId, HistoryEnd)>,
     /// The voter's status; `None` from Java.
     pub(super) status: Option<Status>,
-    /// How this server was served when the voter first failed to join, or complained that it cannot. It
-    /// stays until the voter serves or restarts.
-    pub(super) stuck_since: Option<Service>,
-}
-
-/// The leader under which this server served at some time, and its last commit then.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Service {
-    pub(super) leader: ServerId,
-    pub(super) committed: Zxid,
-    pub(super) at_ms: i64,
 }
 
 impl Report {
     pub(super) fn of(at_ms: i64, notification: &Notification) -> Self {
         let Notification { state, leader, zxid, peer_epoch, .. } = *notification;
         let vote = (zxid >= Zxid::ZERO).then_some((leader, HistoryEnd { peer_epoch, zxid }));
-        let status = notification.status.as_deref().cloned();
-        Report { at_ms, state, vote, status, stuck_since: None }
-    }
-
-    /// Sets [`Report::stuck_since`] from the voter's previous report, or to `now`.
-    pub(super) fn note_stuck(&mut self, last: Option<&Report>, now: Option<Service>) {
-        let health = self.health();
-        let leader = now.map(|now| now.leader);
-        self.stuck_since = match last.and_then(|last| last.stuck_since) {
-            _ if !health.is_unproven => None,
-            Some(then) if leader.is_none_or(|leader| leader == then.leader) => Some(then),
-            _ if health.waits_for == leader || self.state == ServerState::Looking => now,
-            _ => None,
-        };
+        Report { at_ms, state, vote, status: notification.status.as_deref().cloned() }
     }
 
     /// Without a status, a server's integrity is inferred from its vote.

@@ -13,6 +13,8 @@ use crate::search::{Summary, System, is_full_scope, require};
 
 /// Less than syncLimit.
 const COMMIT_MAX_MS: i64 = 9000;
+/// syncLimit, as a follower counts it in the steps of this model.
+const SYNC_LIMIT_MS: i64 = 15_000;
 /// Longer than the patience of a follower.
 const LONG_MS: i64 = 4000;
 
@@ -48,6 +50,14 @@ impl State {
         self.is_healthy(id) && learner.is_some_and(|(learner, _)| learner.serves())
     }
 
+    /// Whether one healthy follower serves, and the other has not been served since it tried to join. The
+    /// first cannot know that the second is healthy, and so stays with its leader until syncLimit.
+    fn lacks_proof(&self) -> bool {
+        let is_joining =
+            |id| self.is_healthy(id) && self.ensemble.servers[&id].member.is_unproven();
+        SERVERS.into_iter().any(|id| self.is_reliable(id)) && SERVERS.into_iter().any(is_joining)
+    }
+
     fn has_healthy_majority(&self) -> bool {
         SERVERS.into_iter().filter(|id| self.is_healthy(*id)).count() >= 2
     }
@@ -66,7 +76,8 @@ impl State {
 
     /// Goes on without a change of the faults, until a new write is committed.
     fn must_commit(mut self) -> Result<(), &'static str> {
-        let until_ms = self.ensemble.now_ms + COMMIT_MAX_MS;
+        let began_ms = self.ensemble.now_ms;
+        let mut until_ms = began_ms + COMMIT_MAX_MS;
         let mut proposed: Option<Zxid> = None;
         while self.ensemble.now_ms < until_ms {
             let epoch = self.ensemble.leader().map(|(_, epoch)| epoch);
@@ -75,6 +86,9 @@ impl State {
             }
             self.ensemble.step();
             self.check()?;
+            if self.lacks_proof() && self.ensemble.now_ms <= began_ms + SYNC_LIMIT_MS {
+                until_ms = self.ensemble.now_ms + COMMIT_MAX_MS;
+            }
             if proposed.is_some_and(|zxid| zxid == self.ensemble.committed()) {
                 return Ok(());
             }

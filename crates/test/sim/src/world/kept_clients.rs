@@ -2,6 +2,7 @@
 
 use peer::ConnId;
 use proto::ServerId;
+use zab::member::Member;
 
 use super::World;
 
@@ -22,7 +23,7 @@ impl World {
         let now_ms = self.now_ms;
         let Some(server) = &mut self.machine(id).server else { return };
         server.paused_since_ms = is_paused.then_some(now_ms);
-        server.has_left_early = server.peer.member().is_some_and(|it| it.ended_role().is_early);
+        server.has_left_early = false;
         let conns = server.client_conns.iter_mut();
         let withheld: Vec<_> =
             conns.map(|(id, it)| (*id, std::mem::take(&mut it.withheld))).collect();
@@ -33,6 +34,9 @@ impl World {
 
     /// Without a leader a server answers nobody, and soon sends its clients away.
     pub(super) fn check_pause(&mut self, id: ServerId) {
+        if let Some(server) = &mut self.machine(id).server {
+            server.has_left_early |= server.peer.member().is_some_and(Member::has_left_early);
+        }
         let Some(server) = &self.machines[&id].server else { return };
         let mut sessions = server.client_conns.iter().filter(|(_, it)| it.session.is_some());
         let broken = match server.paused_since_ms {

@@ -157,14 +157,14 @@ pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
 /// `max_age_ms`. A server that was cut off itself counts only voters that have left the leader: the
 /// others may wait for a link that is about to come back.
 ///
-/// A voter `fails_alone` if it could not join while the leader worked for this server. It does not count,
-/// because the fault is likely its own, and it would reach no successor either.
+/// With `needs_proof`, a voter counts only if it was served until it began to wait. One that fails to
+/// join may be at fault itself, and would then reach no successor either.
 pub(super) fn is_deserted(
     voters: &Voters<'_>,
     leader: ServerId,
     max_age_ms: i64,
     was_cut_off: bool,
-    fails_alone: impl Fn(&Report) -> bool,
+    needs_proof: bool,
 ) -> bool {
     let waits = |report: &Report| {
         // A voter that has found nobody better votes for that leader again.
@@ -186,7 +186,7 @@ pub(super) fn is_deserted(
     voters.is_quorum(|report| {
         voters.own.at_ms - report.at_ms <= max_age_ms
             && !conflict(report, voters.own)
-            && !fails_alone(report)
+            && !(needs_proof && report.health().is_unproven)
             && (waits(report) && counts(report) || (waits_here && is_elsewhere(report)))
     })
 }

@@ -81,7 +81,7 @@ fn report(server: ServerId, kind: Kind) -> Option<Report> {
         Kind::OtherEnsemble => (status(Integrity::Intact, end(9), id(3)), None),
         Kind::NeverUsed => (status(Integrity::Intact, end(9), id(server.0 as u64 + 10)), None),
     };
-    Some(Report { at_ms: 0, state: ServerState::Looking, vote, status, stuck_since: None })
+    Some(Report { at_ms: 0, state: ServerState::Looking, vote, status })
 }
 
 fn with_reports<T>(all: [Option<Report>; 3], check: impl FnOnce(&Voters<'_>) -> T) -> T {
@@ -400,8 +400,7 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
             let own = voter(ServerState::Following, waits_here, 1000);
             let other = voter(state, waits_there, if is_old { 299 } else { 300 });
             let [found, if_cut_off] = with_reports([own, other, None], |voters| {
-                [false, true]
-                    .map(|was_cut_off| is_deserted(voters, leader, 700, was_cut_off, |_| false))
+                [false, true].map(|was_cut_off| is_deserted(voters, leader, 700, was_cut_off, true))
             });
             let expected = waits_here && !is_old && (waits_there || state == ServerState::Looking);
             assert_eq!(found, expected, "{state:?} {waits_here} {waits_there} {is_old}");
@@ -410,21 +409,21 @@ fn a_leader_is_deserted_only_by_a_quorum_that_waits_now() {
     }
     for (kind, can_elect) in [(Kind::Sure(1), true), (Kind::OtherEnsemble, false)] {
         let all = [voter(ServerState::Following, true, 0), report(ServerId(2), kind), None];
-        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false, |_| false));
+        let found = with_reports(all, |voters| is_deserted(voters, leader, 700, false, true));
         assert_eq!(found, can_elect, "{kind:?}");
     }
     for complains in [false, true] {
-        let all = [
-            voter(ServerState::Following, true, 0),
-            voter(ServerState::Looking, complains, 0),
-            None,
-        ];
-        let is_other = |report: &Report| report.state == ServerState::Looking;
-        assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false, is_other)));
+        let mut unproven = voter(ServerState::Looking, complains, 0).unwrap();
+        unproven.status.as_mut().unwrap().health.as_mut().unwrap().is_unproven = true;
+        let all = [voter(ServerState::Following, true, 0), Some(unproven), None];
+        let found = with_reports(all, |voters| {
+            [false, true].map(|needs_proof| is_deserted(voters, leader, 700, false, needs_proof))
+        });
+        assert_eq!(found, [true, false], "{complains}");
     }
     let mut complaining = voter(ServerState::Looking, true, 0).unwrap();
     complaining.status.as_mut().unwrap().ensemble =
         Some(EnsembleId { value: 3, is_confirmed: true });
     let all = [voter(ServerState::Following, true, 0), Some(complaining), None];
-    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false, |_| false)));
+    assert!(!with_reports(all, |voters| is_deserted(voters, leader, 700, false, true)));
 }
