@@ -138,3 +138,29 @@ test("marks what is unknown of a Java member", async ({ page, launch }) => {
   await page.goto(cluster.url("clients"));
   await expect(page.getByText("The clients of server 3 are unknown")).toBeVisible();
 });
+
+test("asks before it saves under a Java leader", async ({ page, launch }) => {
+  const cluster = await launch();
+  await cluster.create("/asked", "old");
+  await cluster.kill(cluster.server(3));
+  cluster.startJava(cluster.server(3));
+  // Of two servers with the same history, the higher id wins.
+  await expect(async () => {
+    const leader = await cluster.leader();
+    if (leader.id === 3) return;
+    await cluster.restart(leader);
+    throw new Error(`server ${leader.id} has led`);
+  }).toPass({ timeout: 120_000 });
+  await page.goto(cluster.url("tree", { path: "/asked" }));
+  await button(page, "Edit").click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Value").fill("new");
+  page.once("dialog", (question) => question.dismiss());
+  await button(dialog, "Save").click();
+  await expect(dialog).toContainText("Nothing was changed.");
+  expect((await cluster.node("/asked")).data).toBe("old");
+  page.once("dialog", (question) => question.accept());
+  await button(dialog, "Save").click();
+  await expect(dialog).toBeHidden();
+  expect((await cluster.node("/asked")).data).toBe("new");
+});

@@ -19,6 +19,8 @@ export const en = {
   unknown: "unknown",
   noMatch: "Nothing matches",
   discard: "Your changes are not saved. Discard them?",
+  unguarded:
+    "The leader checks only versions, as Apache ZooKeeper's does. This can also hit a node that another client deletes and creates again at the last moment. Continue?",
   unsaved: "Your changes are not saved. Choose Cancel to discard them.",
   outcomeUnknown: "The change may or may not have been made. Check before you try again.",
   server: (id: number) => `Server ${id}`,
@@ -106,6 +108,7 @@ export const en = {
     node_exists: pair("The node exists already.", "Choose another name."),
     not_empty: pair("The node has children.", "They were created meanwhile."),
     version_conflict: pair("The node has changed.", "Look at it again first."),
+    declined: pair("Nothing was changed.", "Under an Oxkeeper leader this needs no confirmation."),
     conflict: pair("That is not possible now.", "The server says why:"),
     lock_out: pair(
       "Nobody could disable access control again.",

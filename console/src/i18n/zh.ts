@@ -15,6 +15,8 @@ export const zh: Messages = {
   unknown: "未知",
   noMatch: "没有匹配项",
   discard: "修改尚未保存。是否放弃？",
+  unguarded:
+    "leader 只检查版本号（Apache ZooKeeper 即是如此）。如果其他客户端在最后一刻删除并重新创建了该节点，此操作也会作用于新节点。是否继续？",
   unsaved: "修改尚未保存。如需放弃，请选择“取消”。",
   outcomeUnknown: "无法确定修改是否已生效，请先检查再重试。",
   server: (id) => `服务器 ${id}`,
@@ -80,6 +82,7 @@ export const zh: Messages = {
     node_exists: ["节点已存在。", "请换一个名称。"],
     not_empty: ["节点有子节点。", "它们是在此期间创建的。"],
     version_conflict: ["节点已被修改。", "请先重新查看。"],
+    declined: ["未做任何修改。", "在 Oxkeeper leader 下无需确认。"],
     conflict: ["当前无法执行此操作。", "服务器给出的原因："],
     lock_out: ["将没有人能再禁用访问控制。", "需要有超级用户，或拥有全部四项能力且登录方式不会过期的用户。"],
     purged: ["历史记录没有保留到那么早。", "较早的日志已被清理，其他服务器可能保留得更多。"],

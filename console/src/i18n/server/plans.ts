@@ -80,6 +80,10 @@ export const PLANS: Catalog = {
       "原有的 ACL 会更换 {nodes}的读取者，其中第一个是 {path}；通过另一条目继续拥有读取权限的客户端不会收到恢复原有值的 watch 事件",
     ],
     [
+      "the leader checks only versions, so this can also hit a node that another client deletes and creates again at the last moment",
+      "leader 只检查版本号，因此如果其他客户端在最后一刻删除并重新创建了某个节点，此操作也会作用于新节点",
+    ],
+    [
       "a role protected {path} at that time, but no grant covers it now, which OPENS it to every client that its ACLs admit",
       "{path} 当时受角色保护，但现在没有授权涵盖它，它将向其 ACL 允许的所有客户端【开放】",
     ],

@@ -89,10 +89,10 @@ export function AclDialog({ node, onClose, onDone }: NodeDialogProps) {
   const isDryRun = recursive && planned === undefined;
   const work = async () => {
     let changed = 1;
-    const request = async ({ stat }: Node) => {
+    const request = async ({ stat }: Node, confirm: boolean) => {
       const query = recursive ? { path, recursive, dry_run: isDryRun, plan: planned?.plan } : { path };
       const body = { acl, version: stat.aversion, czxid: stat.czxid };
-      const result = await call<Plan>("PUT", "acl", { query, body });
+      const result = await call<Plan>("PUT", "acl", { query: { ...query, confirm }, body });
       changed = result.nodes;
       if (isDryRun) setPlanned(result);
     };

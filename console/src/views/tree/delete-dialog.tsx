@@ -24,13 +24,13 @@ export function DeleteDialog({ node, onClose, onDone, onDeleted }: NodeDialogPro
   // After a failed attempt the subtree may be another.
   const preview = useQuery([path, failures], (signal) => get<Listed>("count", { path, list: true }, signal));
   const { nodes, zxid } = preview.data ?? {};
-  const remove = async (base: Node) => {
+  const remove = async (base: Node, confirm: boolean) => {
     const before = await positionForUndo(session, path);
     const attempt = { node: base, nodes: nodes ?? 1, positions: before ? [before] : [] };
     const { version, mzxid } = base.stat;
     const scope = takesNewNodes ? { recursive: true } : { recursive: nodes !== 1, listed: zxid, nodes };
     try {
-      const query = { path, version, mzxid, ...scope };
+      const query = { path, version, mzxid, confirm, ...scope };
       const { deleted } = await call<{ deleted: number }>("DELETE", "node", { query });
       announce(t.remove.done(deleted));
       onDeleted({ ...attempt, complete: true });

@@ -2,11 +2,23 @@ import { useRef, useState } from "preact/hooks";
 import { decode, encode } from "../../api/data";
 import { ApiError, call, get } from "../../api/http";
 import type { Node } from "../../api/types";
+import { t } from "../../i18n";
 import type { Deleted } from "./undo";
 
-type Request = (base: Node) => Promise<unknown>;
+/** `confirm` accepts that the leader checks only versions. */
+type Request = (base: Node, confirm: boolean) => Promise<unknown>;
 /** Whether a node is as a request would leave it. */
 type Outcome = (node: Node) => boolean;
+
+async function askingIfUnguarded(base: Node, request: Request): Promise<void> {
+  try {
+    await request(base, false);
+  } catch (thrown) {
+    if (ApiError.from(thrown).code !== "needs_confirmation") throw thrown;
+    if (!window.confirm(t.unguarded)) throw new ApiError("declined", "");
+    await request(base, true);
+  }
+}
 
 /**
  * Writes to the node that the user has seen. After a conflict, `newer` is the node as somebody else has left it,
@@ -18,7 +30,7 @@ export function useVersionedWrite(node: Node | undefined) {
   const unanswered = useRef<Outcome[]>([]);
   const writeTo = async (base: Node, request: Request, outcome?: Outcome): Promise<boolean> => {
     try {
-      await request(base);
+      await askingIfUnguarded(base, request);
       return true;
     } catch (thrown) {
       const error = ApiError.from(thrown);
@@ -36,8 +48,8 @@ export function useVersionedWrite(node: Node | undefined) {
   const setValue = (bytes: Uint8Array | null) => {
     const data = encode(bytes);
     return write(
-      ({ path, stat: { version, mzxid } }) =>
-        call("PUT", "node", { query: { path }, body: { data, version, mzxid } }),
+      ({ path, stat: { version, mzxid } }, confirm) =>
+        call("PUT", "node", { query: { path, confirm }, body: { data, version, mzxid } }),
       (now) => JSON.stringify(encode(decode(now.data))) === JSON.stringify(data),
     );
   };

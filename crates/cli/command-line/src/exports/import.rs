@@ -6,7 +6,10 @@ use std::path::Path;
 use client::ErrorCode;
 use ops::access::coverage::Coverage;
 use ops::subtree::path::{OWN_NODES, is_within};
-use ops::subtree::{Deletion, Difference, Import, Imported, Record, Removable, Seen, Walk};
+use ops::subtree::{
+    Deletion, Difference, Import, Imported, Record, Removable, Seen, UNGUARDED_RISK, Unguarded,
+    Walk,
+};
 use ops::{Failure, counted};
 
 use super::{Records, Server};
@@ -65,13 +68,15 @@ impl ImportJob<'_> {
         let extras = self.extras::<E>().await?;
         let mut records = self.open()?;
         effects.extend(self.leaving_grants::<E>(&mut records).await?);
+        let mut unguarded = Unguarded::Refused;
         if let Some(first) = extras.last() {
             let count = counted(extras.len(), "node");
             effects
                 .push(format!("this DELETES {count} that the file lacks, such as {}", first.path));
-            effects.extend(
-                ops::subtree::deletion_limit(self.server.client, &self.server.port.servers).await?,
-            );
+            unguarded = Unguarded::needed(self.server.client).await?;
+            if unguarded == Unguarded::Accepted {
+                effects.push(UNGUARDED_RISK.to_owned());
+            }
         }
         if self.root == "/" {
             effects.insert(0, "this import can change every node below /".to_owned());
@@ -89,7 +94,7 @@ impl ImportJob<'_> {
         let import = import.advancing(self.steps_max, move || transactions.add(1));
         let (mut imported, mut outcome) = self.feed::<E>(import, records).await;
         if outcome.is_ok() {
-            outcome = self.prune(&extras, &mut imported).await;
+            outcome = self.prune(&extras, unguarded, &mut imported).await;
         }
         // With a limit of 0 the user has asked to leave the counters as they are.
         if let Some(text) = imported.shortfall().filter(|_| self.steps_max > 0) {
@@ -215,13 +220,18 @@ impl ImportJob<'_> {
         }
     }
 
-    async fn prune<E>(&self, extras: &[Seen], imported: &mut Imported) -> Result<(), E>
+    async fn prune<E>(
+        &self,
+        extras: &[Seen],
+        unguarded: Unguarded,
+        imported: &mut Imported,
+    ) -> Result<(), E>
     where
         E: From<Failure> + From<client::Error>,
     {
         let mut deletion = Deletion::new(self.server.client);
         deletion.chroot_len = self.server.port.chroot().len();
-        let outcome = deletion.delete_unchanged(extras).await;
+        let outcome = deletion.delete_unchanged(extras, unguarded).await;
         imported.deleted = deletion.deleted as u64;
         outcome?;
         if deletion.spared == 0 {

@@ -6,9 +6,10 @@ use std::process::Command;
 use std::{env, fs, io};
 
 use client::{Client, ErrorCode, Stat};
+use command_line::prompt::confirm;
 use command_line::{Failure, Outcome, Output, TargetArgs, exit_code, read_value, znode_path};
 use ops::subtree::path::name;
-use ops::subtree::{Seen, stat_json};
+use ops::subtree::{NEEDS_GUARDS, Seen, UNGUARDED_RISK, Unguarded, stat_json};
 use serde_json::json;
 
 use super::write::explain_write;
@@ -26,6 +27,9 @@ pub struct Args {
     /// The node
     #[arg(value_parser = znode_path)]
     path: String,
+    /// Do not ask if the leader checks only versions, as Apache ZooKeeper's does
+    #[arg(long, short)]
+    yes: bool,
     #[command(flatten)]
     pub(crate) target: TargetArgs,
 }
@@ -63,8 +67,22 @@ impl Args {
                 "the text is empty; to empty the node, use `set {path} ''`"
             ))),
             Ok(()) => {
-                let write = async |client: &Client| write(client, path, new, &stat).await;
-                async { port.open(output)?.run_once(write).await }.await
+                let write_if = async |is_accepted| {
+                    let unguarded = Unguarded::accepted_if(is_accepted);
+                    let write =
+                        async |client: &Client| write(client, path, new, &stat, unguarded).await;
+                    port.open(output)?.run_once(write).await
+                };
+                match write_if(self.yes).await {
+                    Err(failure) if failure.code == Some(NEEDS_GUARDS) => {
+                        async {
+                            confirm(&format!("this writes {path}; {UNGUARDED_RISK}")).await?;
+                            write_if(true).await
+                        }
+                        .await
+                    }
+                    written => written,
+                }
             }
             Err(failure) => Err(failure),
         };
@@ -125,14 +143,20 @@ fn without_added_newline<'a>(new: &'a [u8], old: &[u8]) -> &'a [u8] {
     new.strip_suffix(b"\r\n").or(new.strip_suffix(b"\n")).unwrap_or(new)
 }
 
-async fn write(client: &Client, path: &str, value: &[u8], read: &Stat) -> Result<Stat, Failure> {
+async fn write(
+    client: &Client,
+    path: &str,
+    value: &[u8],
+    read: &Stat,
+    unguarded: Unguarded,
+) -> Result<Stat, Failure> {
     let conflict = || Failure {
         code: Some(ErrorCode::BadVersion),
         exit_code: Some(exit_code::VERSION_CONFLICT),
         ..Failure::new(format!("nothing was changed: another client has changed {path} meanwhile"))
     };
     let seen = Seen::new(path.to_owned(), read);
-    let written = seen.set(client, Some(value)).await;
+    let written = seen.set(client, Some(value), unguarded).await;
     written.map_err(|error| match error.code() {
         ErrorCode::BadVersion | ErrorCode::NoNode => conflict(),
         _ => explain_write(error, path, value.len(), ""),

@@ -10,7 +10,9 @@ use command_line::{
 };
 use ops::reports::incidents::now_ms;
 use ops::subtree::path::{OWN_NODES, is_within};
-use ops::subtree::{Deletion, Filter, Removable, Seen, WildMatch, deletion_limit, stat_json};
+use ops::subtree::{
+    Deletion, Filter, Removable, Seen, UNGUARDED_RISK, Unguarded, WildMatch, stat_json,
+};
 use ops::{counted, shell_word};
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
@@ -155,12 +157,9 @@ impl Args {
             let count = counted(blocked, "node");
             output.note(&format!("keeping {count} with a descendant that stays"));
         }
-        if !plan.is_empty()
-            && let Some(limit) = deletion_limit(client, &port.servers).await?
-        {
-            output.note(&limit);
-        }
-        self.show_plan(&plan, &port.servers, output).await?;
+        let unguarded =
+            if plan.is_empty() { Unguarded::Refused } else { Unguarded::needed(client).await? };
+        self.show_plan(&plan, unguarded, &port.servers, output).await?;
         if self.dry_run {
             return completeness;
         }
@@ -175,7 +174,7 @@ impl Args {
             output,
             &format!("a part may be deleted already. To undo that: {undo}"),
         )?;
-        let outcome = self.delete_at_rate(&mut deletion, &plan).await;
+        let outcome = self.delete_at_rate(&mut deletion, &plan, unguarded).await;
         let (deleted, spared) = (deletion.deleted, deletion.spared);
         drop(deletion);
         if let Err(error) = outcome {
@@ -199,8 +198,17 @@ impl Args {
         output.result(text, &json).and(completeness)
     }
 
-    async fn show_plan(&self, plan: &[Seen], servers: &str, output: Output) -> Result<(), Failure> {
-        let what = format!("{} below {} on {servers}", counted(plan.len(), "node"), self.path);
+    async fn show_plan(
+        &self,
+        plan: &[Seen],
+        unguarded: Unguarded,
+        servers: &str,
+        output: Output,
+    ) -> Result<(), Failure> {
+        let mut what = format!("{} below {} on {servers}", counted(plan.len(), "node"), self.path);
+        if unguarded == Unguarded::Accepted {
+            what += &format!("; {UNGUARDED_RISK}");
+        }
         if self.dry_run {
             let mut lines = Lines::new(output);
             for node in plan {
@@ -226,16 +234,17 @@ impl Args {
         &self,
         deletion: &mut Deletion,
         plan: &[Seen],
+        unguarded: Unguarded,
     ) -> Result<(), client::Error> {
         let mut progress = Progress::on_terminal("nodes deleted");
         deletion.on_deleted = Box::new(move |count| progress.add(count));
-        let Some(rate) = self.rate else { return deletion.delete_unchanged(plan).await };
+        let Some(rate) = self.rate else { return deletion.delete_unchanged(plan, unguarded).await };
         let mut next = Instant::now();
         for step in plan.chunks((rate / STEPS_PER_SECOND).max(1)) {
             sleep_until(next).await;
             // Counted from now, so that a stall of the server is not made up for by a burst.
             next = Instant::now() + Duration::from_secs_f64(step.len() as f64 / rate as f64);
-            deletion.delete_unchanged(step).await?;
+            deletion.delete_unchanged(step, unguarded).await?;
         }
         Ok(())
     }

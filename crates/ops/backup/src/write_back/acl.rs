@@ -7,7 +7,7 @@
 use std::net::Ipv4Addr;
 
 use client::{Client, Error, ErrorCode};
-use ops::subtree::{gained_permissions, is_login, replace_acl};
+use ops::subtree::{Unguarded, gained_permissions, is_login, replace_acl};
 use proto::{Acl, AclList, Id, Stat, perms};
 
 fn mark(aversion: i32) -> Acl {
@@ -38,8 +38,9 @@ pub(super) async fn replace(
     path: &str,
     seen: &Stat,
     acl: &AclList,
+    unguarded: Unguarded,
 ) -> Result<Stat, Error> {
-    let outcome = replace_acl(client, path, seen, acl).await;
+    let outcome = replace_acl(client, path, seen, acl, unguarded).await;
     if outcome.as_ref().is_err_and(|error| error.code() == ErrorCode::DataInconsistency) {
         let closed = vec![Acl { perms: perms::ALL, id: caller(client).await? }].into();
         if client.set_acl(path, &closed, Some(seen.aversion.wrapping_add(1))).await.is_ok() {

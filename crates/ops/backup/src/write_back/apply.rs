@@ -9,7 +9,7 @@ use client::{Client, CreateMode, Error, ErrorCode, NewNode, Op, Pending};
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use ops::escape_controls;
-use ops::subtree::{self, Pipeline};
+use ops::subtree::{self, Pipeline, Unguarded};
 use proto::jute::Limits;
 use proto::{AclList, EphemeralType, Id, Stat};
 
@@ -129,7 +129,7 @@ impl<'a> Writer<'a> {
                 let sets_acl = matches!(action, Action::Overwrite { sets_acl: true, .. });
                 let sets_data = !matches!(action, Action::Overwrite { sets_data: false, .. });
                 let acl = sets_acl.then(|| self.first_acl(index));
-                refill(client, &plan.subtree.nodes[index], stat, acl, sets_data)
+                refill(client, &plan.subtree.nodes[index], stat, acl, sets_data, plan.unguarded)
             };
             for (&(&index, _), refusal) in some.iter().zip(join_all(some.iter().map(start)).await) {
                 if let Some(why) = refusal? {
@@ -161,9 +161,8 @@ impl<'a> Writer<'a> {
                 Action::Overwrite { sets_data: true, .. } | Action::Finish { sets_data: true }
             )
         };
-        let due = || nodes().filter(|(_, _, action)| sets_data(*action));
-        let is_guarded = due().next().is_some() && subtree::are_guards_known(self.client).await?;
-        for (index, node, _) in due() {
+        let is_guarded = plan.unguarded == Unguarded::Refused;
+        for (index, node, _) in nodes().filter(|(_, _, action)| sets_data(*action)) {
             let guard = is_guarded.then(|| plan.acl_guards[&index]);
             let reply = subtree::set_value(self.client, &node.path, node.data.bytes(), guard);
             self.pipeline.send(reply, node.data.len(), &[]).await?;
@@ -251,10 +250,8 @@ impl<'a> Writer<'a> {
                 matches!(action, Action::Overwrite { .. }) && self.kept.contains(index);
             needs_final_acl(plan, *index) && !is_untouched
         };
-        let is_unguarded =
-            plan.nodes().any(|it| is_due(&it)) && !subtree::are_guards_known(client).await?;
         let finish =
-            |(_, node, _)| async move { (node, finish_acl(client, node, is_unguarded).await) };
+            |(_, node, _)| async move { (node, finish_acl(client, node, plan.unguarded).await) };
         let mut outcomes =
             stream::iter(plan.nodes().filter(is_due)).map(finish).buffered(ACLS_IN_FLIGHT);
         while let Some((node, outcome)) = outcomes.next().await {
@@ -312,17 +309,18 @@ impl<'a> Writer<'a> {
 }
 
 /// Fails with BADVERSION if the node has neither its old ACL nor a temporary one.
-async fn finish_acl(client: &Client, node: &Node, is_unguarded: bool) -> Result<(), Error> {
+async fn finish_acl(client: &Client, node: &Node, unguarded: Unguarded) -> Result<(), Error> {
     let changed = || Error::new(ErrorCode::BadVersion).at(&node.path);
     match client.acl(&node.path).await {
         Ok((now, _)) if subtree::is_same_acl(&now, &node.acl) => Ok(()),
         Ok((now, mut stat)) if acl::is_temporary(&now, &stat) => {
             // A later node of this name has version 0 too, and the final ACL may lock the caller out of
             // it. So the write that can reach such a node is one that still admits the caller.
-            if is_unguarded && stat.aversion == 0 {
-                stat = acl::replace(client, &node.path, &stat, &acl::renewed(&now, 0)).await?;
+            if unguarded == Unguarded::Accepted && stat.aversion == 0 {
+                stat = acl::replace(client, &node.path, &stat, &acl::renewed(&now, 0), unguarded)
+                    .await?;
             }
-            acl::replace(client, &node.path, &stat, &node.acl).await.map(drop)
+            acl::replace(client, &node.path, &stat, &node.acl, unguarded).await.map(drop)
         }
         Ok(_) => Err(changed()),
         // A temporary ACL admits the caller.
@@ -480,7 +478,8 @@ mod tests {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
         client.create("/theirs", "").await.unwrap();
-        let refusal = finish_acl(&client, &Node::read_only("/theirs", Data::NULL), false).await;
+        let refusal =
+            finish_acl(&client, &Node::read_only("/theirs", Data::NULL), Unguarded::Refused).await;
         assert_eq!(refusal.unwrap_err().code(), ErrorCode::BadVersion);
         assert!(client.acl("/theirs").await.unwrap().0.is_open());
     }

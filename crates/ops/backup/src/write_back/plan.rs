@@ -7,9 +7,11 @@ use futures_util::future::join_all;
 use ops::access::coverage::{self, Coverage};
 use ops::subtree::kind::{ToldKind, read_kind};
 use ops::subtree::path::is_within;
+use ops::subtree::{UNGUARDED_RISK, Unguarded};
 use ops::{Fingerprint, counted, escape_controls, subtree};
 use proto::{AclList, Data, EphemeralType, Stat, guard, path, perms};
 
+use super::apply::needs_final_acl;
 use super::refill::{is_mere_parent, is_unwritten};
 use super::{Node, Subtree, WriteOptions, acl, join};
 use crate::observer::{Observer, Unit};
@@ -66,6 +68,8 @@ pub struct Plan<'a> {
     pub(super) common_acls: BTreeMap<usize, AclList>,
     /// The nodes that an interrupted `--overwrite` has left with a temporary ACL and their present value.
     unfinished: Vec<&'a str>,
+    /// `Accepted` if the plan changes existing nodes under a leader without guards. Its openings say so.
+    pub(super) unguarded: Unguarded,
     /// A hash of the present state of the nodes that the plan overwrites.
     pub(super) fingerprint: Fingerprint,
 }
@@ -95,6 +99,7 @@ impl<'a> Plan<'a> {
             acl_guards: BTreeMap::new(),
             common_acls: BTreeMap::new(),
             unfinished: Vec::new(),
+            unguarded: Unguarded::Refused,
             fingerprint: Fingerprint::default(),
         };
         client.sync("/").await?;
@@ -128,6 +133,12 @@ impl<'a> Plan<'a> {
         }
         plan.find_ungranted(&client).await?;
         plan.find_containers(&client).await?;
+        let changes_existing = |(index, _, action)| {
+            matches!(action, Action::Overwrite { .. }) || needs_final_acl(&plan, index)
+        };
+        if plan.nodes().any(changes_existing) {
+            plan.unguarded = Unguarded::needed(&client).await?;
+        }
         Ok(plan)
     }
 
@@ -162,7 +173,7 @@ impl<'a> Plan<'a> {
         kept.count() + self.extras.len()
     }
 
-    /// A sentence for each way in which the plan gives others access.
+    /// A sentence for each way in which the plan gives others access, or may change their nodes.
     pub fn openings(&self) -> Vec<String> {
         let loosened = self.loosened.first().map(|first| {
             format!(
@@ -183,7 +194,8 @@ impl<'a> Plan<'a> {
                  to every client that its ACLs admit"
             )
         });
-        let sentences = loosened.into_iter().chain(other_readers).chain(ungranted);
+        let unguarded = (self.unguarded == Unguarded::Accepted).then(|| UNGUARDED_RISK.to_owned());
+        let sentences = loosened.into_iter().chain(other_readers).chain(ungranted).chain(unguarded);
         sentences.map(|text| escape_controls(&text)).collect()
     }
 

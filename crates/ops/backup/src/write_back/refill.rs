@@ -1,7 +1,7 @@
 //! Gives a parent that a client has created again its old value and ACL, and loses no write of others.
 
 use client::{Client, Error, ErrorCode};
-use ops::subtree::Seen;
+use ops::subtree::{Seen, Unguarded};
 use proto::{AclList, Stat};
 
 use super::{Node, acl};
@@ -26,6 +26,7 @@ pub(super) async fn refill(
     planned: &Stat,
     acl: Option<AclList>,
     sets_data: bool,
+    unguarded: Unguarded,
 ) -> Result<Option<&'static str>, Error> {
     let path = node.path.as_str();
     // The ACL that was replaced, and the stat after that.
@@ -38,14 +39,14 @@ pub(super) async fn refill(
             return Err(Error::new(ErrorCode::BadVersion).at(path));
         }
         if let Some(acl) = acl {
-            let after = acl::replace(client, path, planned, &acl).await?;
+            let after = acl::replace(client, path, planned, &acl, unguarded).await?;
             replaced = Some((before, after));
             if after.mzxid != planned.mzxid {
                 return Err(Error::new(ErrorCode::BadVersion).at(path));
             }
         }
         if sets_data {
-            Seen::new(path.to_owned(), planned).set(client, node.data.bytes()).await?;
+            Seen::new(path.to_owned(), planned).set(client, node.data.bytes(), unguarded).await?;
         }
         Ok(())
     };
@@ -60,7 +61,7 @@ pub(super) async fn refill(
         },
     };
     let Some((before, after)) = replaced else { return Ok(Some(why)) };
-    Ok(Some(match acl::replace(client, path, &after, &before).await {
+    Ok(Some(match acl::replace(client, path, &after, &before, unguarded).await {
         Ok(_) => why,
         Err(_) => ACL_UNKNOWN,
     }))
@@ -90,7 +91,9 @@ mod tests {
             }
             let theirs = client.exists(path).await.unwrap();
             let node = Node::read_only(path, Data::new(b"old"));
-            let refusal = refill(&client, &node, &planned, Some(node.acl.clone()), true).await;
+            let refusal =
+                refill(&client, &node, &planned, Some(node.acl.clone()), true, Unguarded::Refused)
+                    .await;
             assert!(refusal.unwrap().unwrap().starts_with("was kept"), "{path}");
             assert_eq!(client.exists(path).await.unwrap(), theirs, "{path}");
         }

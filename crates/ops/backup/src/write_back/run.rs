@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use client::{Client, ErrorCode};
 use ops::Failure;
 use ops::runtime::wait_for;
+use ops::subtree::{NEEDS_GUARDS, UNGUARDED_RISK, Unguarded};
 use serde_json::Value;
 
 use super::plan::{self, Action, Plan};
@@ -70,6 +71,9 @@ impl<'a> Plan<'a> {
         let announced: HashSet<_> = self.loosened.iter().collect();
         if let Some(path) = rest.loosened.iter().find(|path| !announced.contains(path)) {
             return Err(client::Error::new(ErrorCode::BadVersion).at(path));
+        }
+        if (self.unguarded, rest.unguarded) == (Unguarded::Refused, Unguarded::Accepted) {
+            return Err(client::Error::new(NEEDS_GUARDS).because(UNGUARDED_RISK));
         }
         let mut warnings = apply::apply(client, &rest, attempt, observer).await?;
         let is_left = |(index, _, action): &(usize, _, Action)| {

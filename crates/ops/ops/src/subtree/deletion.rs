@@ -3,7 +3,7 @@
 use client::{Client, Error, ErrorCode, Op};
 use proto::guard;
 
-use super::guards::{Seen, are_guards_known, require_guards};
+use super::guards::{Seen, Unguarded, require_guards};
 use super::pipeline::Pipeline;
 
 /// Well below the default of `jute.maxbuffer`.
@@ -33,8 +33,6 @@ impl Target<'_> {
 /// A deletion of many nodes, and how far it has come.
 pub struct Deletion {
     client: Client,
-    /// `None` until the leader has been asked.
-    are_guards_known: Option<bool>,
     /// The most nodes in one transaction; with 0 each has a plain request of its own.
     pub batch_nodes: usize,
     /// The most bytes in one transaction.
@@ -53,7 +51,6 @@ impl Deletion {
     pub fn new(client: &Client) -> Self {
         Deletion {
             client: client.clone(),
-            are_guards_known: None,
             batch_nodes: usize::MAX,
             batch_bytes: TRANSACTION_BYTES,
             chroot_len: 0,
@@ -72,13 +69,15 @@ impl Deletion {
 
     /// Deletes those of the nodes, in this order, that are still as they were seen. They are
     /// compared first, so that few transactions fail, and because not every leader knows guards.
-    pub async fn delete_unchanged(&mut self, nodes: &[Seen]) -> Result<(), Error> {
+    /// With [`Unguarded::Accepted`] the leader checks only their versions.
+    pub async fn delete_unchanged(
+        &mut self,
+        nodes: &[Seen],
+        unguarded: Unguarded,
+    ) -> Result<(), Error> {
         for some in nodes.chunks(COMPARED_MAX) {
             let stats = Vec::from_iter(some.iter().map(|node| self.client.exists(&node.path)));
-            if self.are_guards_known.is_none() {
-                self.are_guards_known = Some(are_guards_known(&self.client).await?);
-            }
-            let is_guarded = self.are_guards_known == Some(true);
+            let is_guarded = unguarded == Unguarded::Refused;
             let mut targets = Vec::new();
             for (node, stat) in some.iter().zip(stats) {
                 match stat.await? {
@@ -176,15 +175,6 @@ impl Deletion {
         self.deleted += nodes;
         (self.on_deleted)(nodes as u64);
     }
-}
-
-/// What [`Deletion::delete_unchanged`] cannot notice on `servers`, for the plan that a user agrees to.
-pub async fn deletion_limit(client: &Client, servers: &str) -> Result<Option<String>, Error> {
-    let limit = format!(
-        "the leader of {servers} checks only the versions, so no other client may delete one of these \
-         nodes and create it again during the run"
-    );
-    Ok((!are_guards_known(client).await?).then_some(limit))
 }
 
 /// Whether another client's write has made a delete fail.

@@ -3,6 +3,34 @@
 use client::{AclList, Client, Error, ErrorCode, Op, Pending, Stat, Zxid};
 use proto::guard;
 
+/// What a user has to accept before a write under a leader without guards.
+pub const UNGUARDED_RISK: &str = "the leader checks only versions, so this can also hit a node that \
+                                  another client deletes and creates again at the last moment";
+
+/// The error of a write that needs [`Unguarded::Accepted`]. Nothing has been written. No server sends
+/// this code.
+pub const NEEDS_GUARDS: ErrorCode = ErrorCode::ApiError;
+
+/// What a write does if the leader knows no guards.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Unguarded {
+    /// It fails with [`NEEDS_GUARDS`].
+    Refused,
+    /// The user has accepted [`UNGUARDED_RISK`].
+    Accepted,
+}
+
+impl Unguarded {
+    /// What a plan has to ask for: `Accepted` if the leader knows no guards.
+    pub async fn needed(client: &Client) -> Result<Self, Error> {
+        Ok(Unguarded::accepted_if(!are_guards_known(client).await?))
+    }
+
+    pub fn accepted_if(is_accepted: bool) -> Self {
+        if is_accepted { Unguarded::Accepted } else { Unguarded::Refused }
+    }
+}
+
 /// Whether the leader knows guards, which Apache ZooKeeper's does not.
 pub async fn are_guards_known(client: &Client) -> Result<bool, Error> {
     use ErrorCode::{BadVersion, NoAuth, NoNode};
@@ -35,10 +63,16 @@ impl Seen {
     }
 
     /// Sets the value, or fails with BADVERSION if the node was written or replaced.
-    pub async fn set(&self, client: &Client, data: Option<&[u8]>) -> Result<Stat, Error> {
+    pub async fn set(
+        &self,
+        client: &Client,
+        data: Option<&[u8]>,
+        unguarded: Unguarded,
+    ) -> Result<Stat, Error> {
         match set_value(client, &self.path, data, Some(guard::of_value(self.mzxid))).await {
             Err(error) if error.code() == ErrorCode::BadVersion => {
-                set_unguarded(client, &self.path, &self.compare(client).await?, data).await
+                set_unguarded(client, &self.path, &self.compare(client, unguarded).await?, data)
+                    .await
             }
             result => result,
         }
@@ -46,18 +80,23 @@ impl Seen {
 
     /// Deletes the nodes `below` and then this one, in one transaction. It fails with BADVERSION if
     /// this one was written or replaced.
-    pub async fn delete(&self, client: &Client, below: &[String]) -> Result<(), Error> {
+    pub async fn delete(
+        &self,
+        client: &Client,
+        below: &[String],
+        unguarded: Unguarded,
+    ) -> Result<(), Error> {
         match delete_together(client, &self.path, guard::of_value(self.mzxid), below).await {
             Err(error) if error.code() == ErrorCode::BadVersion => {
-                let compared = self.compare(client).await?;
+                let compared = self.compare(client, unguarded).await?;
                 delete_together(client, &self.path, compared.version, below).await
             }
             result => result,
         }
     }
 
-    async fn compare(&self, client: &Client) -> Result<Stat, Error> {
-        compare(client, &self.path, guard::of_value(self.mzxid)).await
+    async fn compare(&self, client: &Client, unguarded: Unguarded) -> Result<Stat, Error> {
+        compare(client, &self.path, guard::of_value(self.mzxid), unguarded).await
     }
 }
 
@@ -101,11 +140,12 @@ pub async fn replace_acl(
     path: &str,
     seen: &Stat,
     acl: &AclList,
+    unguarded: Unguarded,
 ) -> Result<Stat, Error> {
     let guard = guard::of_acl(seen.czxid, seen.aversion);
     match client.set_acl(path, acl, Some(guard)).await {
         Err(error) if error.code() == ErrorCode::BadVersion => {
-            compare(client, path, guard).await?;
+            compare(client, path, guard, unguarded).await?;
             // The ACL that the write replaces is read along, in case it is that of a later node.
             let (before, written) =
                 (client.acl(path), client.set_acl(path, acl, Some(seen.aversion)));
@@ -140,13 +180,23 @@ pub async fn delete_together(
 
 /// Judges a guard that the leader has refused. Zxids and versions only grow, so a node that passes
 /// here has not changed, and the leader knows no guards.
-async fn compare(client: &Client, path: &str, guard: i32) -> Result<Stat, Error> {
+async fn compare(
+    client: &Client,
+    path: &str,
+    guard: i32,
+    unguarded: Unguarded,
+) -> Result<Stat, Error> {
     // Unlike `exists`, this needs only one of READ and ADMIN.
     let (synced, read) = (client.sync(path), client.acl(path));
     synced.await?;
     let (_, stat) = read.await?;
-    let changed = || Error::new(ErrorCode::BadVersion).at(path);
-    guard::admits(guard, &stat).then_some(stat).ok_or_else(changed)
+    if !guard::admits(guard, &stat) {
+        return Err(Error::new(ErrorCode::BadVersion).at(path));
+    }
+    match unguarded {
+        Unguarded::Accepted => Ok(stat),
+        Unguarded::Refused => Err(Error::new(NEEDS_GUARDS).at(path).because(UNGUARDED_RISK)),
+    }
 }
 
 /// Reports a write without a guard that has hit a later node of the same name.

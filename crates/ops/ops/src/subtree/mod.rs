@@ -29,11 +29,14 @@ pub use acl::{
     parse_acl, parse_typed_acl, permission, permissions,
 };
 pub use acl_change::AclChange;
-pub use deletion::{Deletion, PART_BYTES, deletion_limit};
+pub use deletion::{Deletion, PART_BYTES};
 pub use drawing::Drawing;
 pub use export::Export;
 pub use filter::Filter;
-pub use guards::{Seen, are_guards_known, delete_together, replace_acl, set_value};
+pub use guards::{
+    NEEDS_GUARDS, Seen, UNGUARDED_RISK, Unguarded, are_guards_known, delete_together, replace_acl,
+    set_value,
+};
 pub use import::{Import, Imported};
 pub use json::{data_json, parse_data, stat_json};
 pub use overwrite::Difference;

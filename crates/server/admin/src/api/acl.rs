@@ -31,6 +31,8 @@ pub(crate) struct Parameters {
     dry_run: bool,
     /// The `plan` of a dry run.
     plan: Option<String>,
+    #[serde(default)]
+    confirm: bool,
 }
 
 #[derive(Deserialize)]
@@ -82,7 +84,11 @@ async fn check_and_set(caller: Caller, query: Parameters, request: SetAcl, acl: 
         let (ahead, _requests) = caller.memory.reserve_up_to(WINDOW as usize, bytes);
         // The top comes first, so that a wrong version or an invalid ACL changes nothing.
         stat = if request.czxid.is_some() || version != -1 {
-            subtree::replace_acl(&caller.client, top, &stat, &acl).await?
+            // A caller that names only a version has asked for no more than the leader can check.
+            let unguarded =
+                subtree::Unguarded::accepted_if(query.confirm || request.czxid.is_none());
+            let replaced = subtree::replace_acl(&caller.client, top, &stat, &acl, unguarded).await;
+            replaced.map_err(Error::of_guarded)?
         } else {
             caller.client.set_acl(top, &acl, None).await?
         };

@@ -3,7 +3,7 @@
 use axum::extract::Query;
 use client::{Client, ErrorCode, Stat};
 use history::Reservation;
-use ops::subtree::{Deletion, PART_BYTES, Removable, Seen, delete_together};
+use ops::subtree::{Deletion, PART_BYTES, Removable, Seen, Unguarded, delete_together};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -34,11 +34,13 @@ pub(crate) struct Parameters {
     /// The `zxid` and the `nodes` of a preview. A later node is not deleted.
     listed: Option<ShownZxid>,
     nodes: Option<usize>,
+    #[serde(default)]
+    confirm: bool,
 }
 
 pub(crate) async fn delete(caller: Caller, Query(query): Query<Parameters>) -> Result {
     if !query.recursive {
-        query.delete_top(&caller.client, &[]).await?;
+        query.delete_top(&caller.client, &[]).await.map_err(Error::of_guarded)?;
         return Ok(json_response(&json!({ "deleted": 1 })));
     }
     if matches!(&*query.path, "/" | "/zookeeper" | "/zookeeper/quota") {
@@ -64,7 +66,7 @@ impl Parameters {
             Some(ShownZxid(mzxid)) => {
                 let seen = Seen { path: path.to_owned(), version, mzxid };
                 require_version(client, &seen).await?;
-                seen.delete(client, below).await
+                seen.delete(client, below, Unguarded::accepted_if(self.confirm)).await
             }
             None => delete_together(client, path, version, below).await,
         }
@@ -83,7 +85,7 @@ async fn delete_in_rounds(
     // The server checks permission and version before the children, so nothing below is lost in vain.
     match query.delete_top(client, &[]).await {
         Err(error) if error.code() == ErrorCode::NotEmpty => {}
-        result => return Ok(result.map(|()| deletion.deleted += 1)?),
+        result => return result.map(|()| deletion.deleted += 1).map_err(Error::of_guarded),
     }
     if query.nodes.is_some_and(|listed| expected >= listed) {
         return Err(unlisted(top));
@@ -104,7 +106,11 @@ async fn delete_in_rounds(
                 match query.delete_top(client, &removable).await {
                     Err(error)
                         if matches!(error.code(), ErrorCode::NotEmpty | ErrorCode::NoNode) => {}
-                    result => return Ok(result.map(|()| deletion.deleted += removable.len() + 1)?),
+                    Err(error) => return Err(Error::of_guarded(error)),
+                    Ok(()) => {
+                        deletion.deleted += removable.len() + 1;
+                        return Ok(());
+                    }
                 }
             }
             Some(deepest) if removable.is_empty() => tops.push(deepest),
@@ -121,7 +127,7 @@ async fn delete_in_rounds(
     }
     match query.delete_top(client, &[]).await {
         // The server removes an empty container itself.
-        Err(error) if error.code() != ErrorCode::NoNode => return Err(error.into()),
+        Err(error) if error.code() != ErrorCode::NoNode => return Err(Error::of_guarded(error)),
         _ => deletion.deleted += 1,
     }
     Ok(())

@@ -5,6 +5,8 @@ use std::fmt::Display;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use client::ErrorCode;
+use ops::FailureKind;
+use ops::subtree::{NEEDS_GUARDS, UNGUARDED_RISK};
 use serde_json::Value;
 
 use crate::RouteError;
@@ -42,6 +44,15 @@ impl Error {
             "{path}: {need}. Nothing was changed; sign in as a user who has that, or have the ACL changed"
         );
         Error::new(StatusCode::FORBIDDEN, text).with("path", path)
+    }
+
+    /// For a write that names what its caller has seen.
+    pub fn of_guarded(error: client::Error) -> Self {
+        if error.code() != NEEDS_GUARDS {
+            return error.into();
+        }
+        let text = format!("{UNGUARDED_RISK}. To accept that, pass confirm=true");
+        Error::new(StatusCode::CONFLICT, text).with("code", FailureKind::NeedsConfirmation.name())
     }
 
     /// For a change of many nodes that has stopped in this `state`.

@@ -7,7 +7,7 @@ use axum::extract::Query;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use client::{AclList, Client, CreateMode, ErrorCode, NewNode, SessionId, Stat};
-use ops::subtree::{self, Kind, Seen};
+use ops::subtree::{self, Kind, Seen, Unguarded};
 use recipes::Parents;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -46,6 +46,14 @@ enum Mode {
     Persistent,
     Sequential,
     Container,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SetQuery {
+    path: NodePath,
+    #[serde(default)]
+    confirm: bool,
 }
 
 #[derive(Deserialize)]
@@ -154,7 +162,7 @@ async fn create_node(caller: Caller, path: String, body: Bytes) -> Result {
 
 pub(crate) async fn set(
     caller: Caller,
-    Query(PathQuery { path }): Query<PathQuery>,
+    Query(SetQuery { path, confirm }): Query<SetQuery>,
     body: Bytes,
 ) -> Result {
     let Set { data, version, mzxid } = parse_body(&body)?;
@@ -164,7 +172,8 @@ pub(crate) async fn set(
         (Some(ShownZxid(mzxid)), data) => {
             let seen = Seen { path: path.to_string(), version, mzxid };
             require_version(&caller.client, &seen).await?;
-            seen.set(&caller.client, data).await?
+            let unguarded = Unguarded::accepted_if(confirm);
+            seen.set(&caller.client, data, unguarded).await.map_err(Error::of_guarded)?
         }
         (None, Some(data)) => caller.client.set(&path, data, Some(version)).await?,
         (None, None) => caller.client.set_null(&path, Some(version)).await?,

@@ -1,7 +1,7 @@
 //! The whole ensemble from the admin port of one member.
 
 use client::{Client, ErrorCode, Reconfig};
-use ops::subtree::{Seen, are_guards_known, replace_acl};
+use ops::subtree::{Seen, Unguarded, are_guards_known, replace_acl};
 use serde_json::{Value, json};
 use testkit::ensemble::{Ensemble, EnsembleOptions};
 use testkit::java::{ServerKind, java_class_path, skip};
@@ -125,7 +125,8 @@ async fn a_leader_without_guards_loses_no_acl_of_a_move_and_no_replaced_node() {
     let client = connect(&ensemble.addr(1).to_string()).await;
     assert!(!are_guards_known(&client).await.unwrap());
     move_beside_acl_changes(&http, &client).await;
-    write_only_what_was_seen(&client, "/under-java").await;
+    write_only_what_was_seen(&client, "/under-java", Unguarded::Accepted).await;
+    ask_before_unguarded_writes(&http, &client).await;
 
     // A Java follower passes guards on to a leader that knows them.
     ensemble.stop(3).unwrap();
@@ -134,23 +135,46 @@ async fn a_leader_without_guards_loses_no_acl_of_a_move_and_no_replaced_node() {
     ensemble.wait_until_all_serve().unwrap();
     let client = connect(&ensemble.addr(3).to_string()).await;
     assert!(are_guards_known(&client).await.unwrap());
-    write_only_what_was_seen(&client, "/through-java").await;
+    write_only_what_was_seen(&client, "/through-java", Unguarded::Refused).await;
 }
 
-async fn write_only_what_was_seen(client: &Client, path: &str) {
+async fn ask_before_unguarded_writes(http: &Http, client: &Client) {
+    client.create("/asked", "").await.unwrap();
+    for (method, route) in [("PUT", "node"), ("PUT", "acl"), ("DELETE", "node")] {
+        let stat = client.exists("/asked").await.unwrap().unwrap();
+        let (mzxid, czxid) = (stat.mzxid.to_string(), stat.czxid.to_string());
+        let (query, body) = match (method, route) {
+            ("DELETE", _) => (format!("&version=1&mzxid={mzxid}"), Value::Null),
+            (_, "node") => (String::new(), json!({ "data": "x", "version": 0, "mzxid": mzxid })),
+            _ => {
+                (String::new(), json!({ "acl": ["world:anyone:ra"], "version": 0, "czxid": czxid }))
+            }
+        };
+        let line = format!("{method} /api/{route}?path=/asked{query}");
+        http.refuses(&line, &body, "409 needs_confirmation").await;
+        assert_eq!(client.exists("/asked").await.unwrap(), Some(stat));
+        http.ok(&format!("{line}&confirm=true"), &body).await;
+        assert_ne!(client.exists("/asked").await.unwrap(), Some(stat));
+    }
+}
+
+async fn write_only_what_was_seen(client: &Client, path: &str, unguarded: Unguarded) {
     let create = async || {
         client.create(path, "").await.unwrap();
         let stat = client.get(path).await.unwrap().1;
         (Seen::new(path.to_owned(), &stat), stat)
     };
     let (earlier, earlier_stat) = create().await;
-    earlier.delete(client, &[]).await.unwrap();
+    earlier.delete(client, &[], unguarded).await.unwrap();
     let (later, later_stat) = create().await;
     let conflict = client::Error::new(ErrorCode::BadVersion).at(path);
-    assert_eq!(earlier.set(client, Some(b"x")).await.unwrap_err(), conflict);
-    assert_eq!(earlier.delete(client, &[]).await.unwrap_err(), conflict);
-    assert_eq!(later.set(client, Some(b"x")).await.unwrap().version, 1);
+    assert_eq!(earlier.set(client, Some(b"x"), unguarded).await.unwrap_err(), conflict);
+    assert_eq!(earlier.delete(client, &[], unguarded).await.unwrap_err(), conflict);
+    assert_eq!(later.set(client, Some(b"x"), unguarded).await.unwrap().version, 1);
     let acl = client::AclList::read_only();
-    assert_eq!(replace_acl(client, path, &earlier_stat, &acl).await.unwrap_err(), conflict);
-    assert_eq!(replace_acl(client, path, &later_stat, &acl).await.unwrap().aversion, 1);
+    assert_eq!(
+        replace_acl(client, path, &earlier_stat, &acl, unguarded).await.unwrap_err(),
+        conflict
+    );
+    assert_eq!(replace_acl(client, path, &later_stat, &acl, unguarded).await.unwrap().aversion, 1);
 }
