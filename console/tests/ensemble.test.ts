@@ -1,7 +1,7 @@
 import type { Page } from "@playwright/test";
 import type { Figures } from "../src/api/types";
 import { SUPER } from "./support/cluster";
-import { button, card, confirm, expect, row, signIn, test } from "./support/fixtures";
+import { answerQuestion, button, card, confirm, expect, row, signIn, test } from "./support/fixtures";
 
 function member(page: Page, id: number) {
   return row(page.getByRole("table", { name: "Servers" }), `Server ${id}`);
@@ -144,6 +144,8 @@ test("asks before it saves under a Java leader", async ({ page, launch }) => {
   await cluster.create("/asked", "old");
   await cluster.kill(cluster.server(3));
   cluster.startJava(cluster.server(3));
+  await page.goto(cluster.url("ensemble"));
+  await expect(member(page, 3)).toContainText(/Java.*Follower/, { timeout: 120_000 });
   // Of two servers with the same history, the higher id wins.
   await expect(async () => {
     const leader = await cluster.leader();
@@ -155,12 +157,11 @@ test("asks before it saves under a Java leader", async ({ page, launch }) => {
   await button(page, "Edit").click();
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Value").fill("new");
-  page.once("dialog", (question) => question.dismiss());
-  await button(dialog, "Save").click();
+  const save = () => button(dialog, "Save").click();
+  expect(await answerQuestion(page, "dismiss", save)).toContain("checks only versions");
   await expect(dialog).toContainText("Nothing was changed.");
   expect((await cluster.node("/asked")).data).toBe("old");
-  page.once("dialog", (question) => question.accept());
-  await button(dialog, "Save").click();
+  await answerQuestion(page, "accept", save);
   await expect(dialog).toBeHidden();
   expect((await cluster.node("/asked")).data).toBe("new");
 });

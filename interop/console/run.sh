@@ -27,7 +27,7 @@ if [ -z "${OXKEEPER_CHROMIUM:-}" ]; then
   find_chromium >/dev/null || "$root/interop/setup.sh" chromium >/dev/null || exit 2
   OXKEEPER_CHROMIUM=$(find_chromium)
 fi
-# One test has a Java member.
+# Some tests have a Java member.
 OXKEEPER_INTEROP_DIR=${OXKEEPER_INTEROP_DIR:-$root/target/interop}
 [ -f "$OXKEEPER_INTEROP_DIR/java/stamp" ] || "$root/interop/setup.sh" java >/dev/null || exit 2
 OXKEEPER_INTEROP_DIR=$(realpath "$OXKEEPER_INTEROP_DIR")
