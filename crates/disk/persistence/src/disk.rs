@@ -291,7 +291,7 @@ impl Disk {
             match keep {
                 Keep::SetAside => warn_of_outside_data(&folders),
                 Keep::UntilPurged => {
-                    info!("The old files stay in {} until they are purged", names(&folders))
+                    info!("The old files are kept in {}", names(&folders))
                 }
             }
         }

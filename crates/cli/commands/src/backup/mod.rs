@@ -20,7 +20,7 @@ struct WriteArgs {
     /// Show what would be done, and change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask, even if protected nodes are opened or old passwords come back
+    /// Do not ask, even if protected nodes are opened, old passwords come back, or the leader checks only versions
     #[arg(long, short)]
     yes: bool,
     /// Also reset the data and ACLs of nodes that exist

@@ -58,7 +58,8 @@ pub(super) fn run(
 
     let consequence = "only a part may be restored. Run the command again to finish";
     wait_for(async { report_interruption(output, consequence) })?;
-    let warnings = plan.apply(connect, &Terminal(output))?;
+    let warnings =
+        plan.apply(ops::subtree::Unguarded::accepted_if(args.yes), connect, &Terminal(output))?;
     let printed = print_result(&report, Some(&warnings), output);
     options.check_whole(&warnings, "the restore is incomplete", "--partial")?;
     printed

@@ -108,15 +108,26 @@ impl<'a> Writer<'a> {
     async fn delete_extras(&mut self) -> Result<(), Error> {
         let total = Some(self.plan.extras.len() as u64);
         let mut progress = self.observer.progress(Unit::NodesDeleted, total);
-        for path in self.plan.extras.iter().rev() {
-            let tolerated = &[ErrorCode::NoNode, ErrorCode::NotEmpty];
-            self.pipeline.send(self.client.delete(path, None), 0, tolerated).await?;
+        for extra in self.plan.extras.iter().rev() {
+            let version = match self.plan.unguarded {
+                Unguarded::Refused => extra.guard,
+                Unguarded::Accepted => extra.version,
+            };
+            let tolerated = &[ErrorCode::NoNode, ErrorCode::NotEmpty, ErrorCode::BadVersion];
+            self.pipeline
+                .send(self.client.delete(&extra.path, Some(version)), 0, tolerated)
+                .await?;
             progress.add(1);
         }
         self.pipeline.drain().await?;
-        let is_kept = |error: &&Error| error.code() == ErrorCode::NotEmpty;
-        for path in self.pipeline.tolerated.iter().filter(is_kept).filter_map(Error::path) {
-            self.warnings.push(format!("{path} was not deleted: it has got a child meanwhile"));
+        for error in &self.pipeline.tolerated {
+            let why = match error.code() {
+                ErrorCode::NotEmpty => "it has got a child",
+                ErrorCode::BadVersion => "another client has changed it",
+                _ => continue,
+            };
+            let path = error.path().unwrap_or_default();
+            self.warnings.push(format!("{path} was not deleted: {why} meanwhile"));
         }
         Ok(())
     }
@@ -405,7 +416,7 @@ mod tests {
             let warnings = apply(&client, &plan, 1, &Silent).await.unwrap();
             assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
             assert!(warnings.last().unwrap().contains("was not restored"), "{warnings:?}");
-            let warnings = plan.resume(&client, 2, &Silent).await.unwrap();
+            let warnings = plan.resume(&client, 2, Unguarded::Refused, &Silent).await.unwrap();
             assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
             assert!(warnings.last().unwrap().contains("was not restored"), "{warnings:?}");
         }
@@ -425,6 +436,29 @@ mod tests {
             assert_eq!(refusal.code(), ErrorCode::BadVersion);
             assert_eq!(client.exists(path).await.unwrap(), Some(theirs));
         }
+    }
+
+    #[tokio::test]
+    async fn a_node_that_is_replaced_after_the_plan_is_not_pruned() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        for path in ["/a", "/a/replaced", "/a/written"] {
+            client.create(path, "").await.unwrap();
+        }
+        let subtree = subtree_of(Node::read_only("/a", Data::NULL));
+        let args = WriteOptions { prune: true, ..KEEPING };
+        let subtree = Subtree { is_own: false, ..subtree };
+        let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+        client.set("/a/written", b"x", None).await.unwrap();
+        client.delete("/a/replaced", None).await.unwrap();
+        client.create("/a/replaced", "theirs").await.unwrap();
+        let warnings = apply(&client, &plan, 1, &Silent).await.unwrap();
+        assert_eq!(
+            warnings,
+            ["/a/replaced was not deleted: another client has changed it meanwhile"]
+        );
+        assert_eq!(client.exists("/a/written").await.unwrap(), None);
+        assert!(client.exists("/a/replaced").await.unwrap().is_some());
     }
 
     #[tokio::test]

@@ -41,6 +41,14 @@ pub(super) enum Action {
     Blocked,
 }
 
+/// A node that did not exist at the restored moment, as the plan has seen it.
+pub(super) struct Extra {
+    pub(super) path: String,
+    pub(super) version: i32,
+    /// It passes whatever the value is, but not for a later node of the same name.
+    pub(super) guard: i32,
+}
+
 /// The writes that bring a subtree of the ensemble to its old state.
 pub struct Plan<'a> {
     pub(super) subtree: &'a Subtree,
@@ -50,7 +58,7 @@ pub struct Plan<'a> {
     /// How far each node's sequence counter is short once its children are created.
     pub(super) steps: Vec<u32>,
     /// The nodes to delete, parents first.
-    pub(super) extras: Vec<String>,
+    pub(super) extras: Vec<Extra>,
     /// The existing nodes whose old ACL allows more than their present one.
     pub(super) loosened: Vec<&'a str>,
     /// The nodes that get their old value while some readers lose access and others gain it.
@@ -136,7 +144,7 @@ impl<'a> Plan<'a> {
         let changes_existing = |(index, _, action)| {
             matches!(action, Action::Overwrite { .. }) || needs_final_acl(&plan, index)
         };
-        if plan.nodes().any(changes_existing) {
+        if !plan.extras.is_empty() || plan.nodes().any(changes_existing) {
             plan.unguarded = Unguarded::needed(&client).await?;
         }
         Ok(plan)
@@ -379,7 +387,8 @@ impl<'a> Plan<'a> {
                     extras.map(|name| join(&path, name)).filter(|child| child != "/zookeeper");
                 unvisited.extend(extras.map(|path| (path, None)));
                 if node.is_none() && stat.ephemeral_owner == 0 {
-                    self.extras.push(path);
+                    let guard = guard::of_acl(stat.czxid, stat.aversion);
+                    self.extras.push(Extra { path, version: stat.version, guard });
                 } else if node.is_none() {
                     let parents =
                         std::iter::successors(path::parent(&path), |child| path::parent(child));
@@ -388,7 +397,7 @@ impl<'a> Plan<'a> {
             }
         }
         // An ephemeral keeps its parents.
-        self.extras.retain(|path| !needed.contains(path));
+        self.extras.retain(|extra| !needed.contains(&extra.path));
         Ok(())
     }
 }

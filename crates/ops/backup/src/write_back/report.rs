@@ -37,7 +37,7 @@ impl<'a> Report<'a> {
             });
             Group { key, heading, paths: nodes.map(|(_, node, _)| &*node.path).collect() }
         };
-        let extras = plan.extras.iter().map(String::as_str).collect();
+        let extras = plan.extras.iter().map(|extra| extra.path.as_str()).collect();
         let groups = [
             group("created", "to create", |action| action == Action::Create),
             group("finished", "to finish, from an interrupted run", |action| {

@@ -32,8 +32,10 @@ impl<'a> Plan<'a> {
     }
 
     /// Writes to the ensemble. Returns a warning for each part that turned out to be impossible.
+    /// `unguarded` decides about writes that become necessary later, and that this plan has not announced.
     pub fn apply(
         &self,
+        unguarded: Unguarded,
         connect: impl AsyncFn() -> Result<Client, Failure>,
         observer: &dyn Observer,
     ) -> Result<Vec<String>> {
@@ -43,11 +45,14 @@ impl<'a> Plan<'a> {
             if attempt == 1 {
                 apply::apply(&client, self, attempt, observer).await
             } else {
-                self.resume(&client, attempt, observer).await
+                self.resume(&client, attempt, unguarded, observer).await
             }
         }));
         warnings.map_err(|error| {
-            let failure = Failure::from(error);
+            let mut failure = Failure::from(error);
+            if failure.code == Some(NEEDS_GUARDS) {
+                failure = Failure::new(format!("the rest needs a confirmation: {UNGUARDED_RISK}"));
+            }
             let how =
                 if failure.code == Some(ErrorCode::NoAuth) { " with those rights" } else { "" };
             let message = format!("{}. Run the command again{how} to finish", failure.message);
@@ -60,19 +65,21 @@ impl<'a> Plan<'a> {
         &self,
         client: &Client,
         attempt: u32,
+        unguarded: Unguarded,
         observer: &dyn Observer,
     ) -> Result<Vec<String>, client::Error> {
         let mut rest =
             Plan::make(client.clone(), self.subtree, self.args, plan::WINDOW, observer).await?;
         // What others have created since the plan was shown stays.
-        let announced: HashSet<_> = self.extras.iter().collect();
-        rest.extras.retain(|path| announced.contains(path));
+        let announced: HashSet<_> = self.extras.iter().map(|it| (&it.path, it.guard)).collect();
+        rest.extras.retain(|extra| announced.contains(&(&extra.path, extra.guard)));
         // So does what they have closed.
         let announced: HashSet<_> = self.loosened.iter().collect();
         if let Some(path) = rest.loosened.iter().find(|path| !announced.contains(path)) {
             return Err(client::Error::new(ErrorCode::BadVersion).at(path));
         }
-        if (self.unguarded, rest.unguarded) == (Unguarded::Refused, Unguarded::Accepted) {
+        let is_accepted = [self.unguarded, unguarded].contains(&Unguarded::Accepted);
+        if rest.unguarded == Unguarded::Accepted && !is_accepted {
             return Err(client::Error::new(NEEDS_GUARDS).because(UNGUARDED_RISK));
         }
         let mut warnings = apply::apply(client, &rest, attempt, observer).await?;

@@ -10,7 +10,7 @@ use zab::{Epoch, leader, learner};
 use super::server::{Files, SERVERS, Server};
 use crate::network::{Id, Message, Network};
 
-const STEP_MS: i64 = 100;
+pub const STEP_MS: i64 = 100;
 /// A starved server runs for one step in this time.
 const STARVED_PERIOD_MS: i64 = 1000;
 

@@ -6,14 +6,14 @@ mod server;
 use proto::Zxid;
 use zab::Epoch;
 
-use self::ensemble::{Ensemble, Gray};
+use self::ensemble::{Ensemble, Gray, STEP_MS};
 use self::server::SERVERS;
 use crate::network::Id;
 use crate::search::{Summary, System, is_full_scope, require};
 
 /// Less than syncLimit.
 const COMMIT_MAX_MS: i64 = 9000;
-/// syncLimit, as a follower counts it in the steps of this model.
+/// syncLimit of 10 s. Heartbeats come every 200 ms in the steps of this model, and count 140 ms each.
 const SYNC_LIMIT_MS: i64 = 15_000;
 /// Longer than the patience of a follower.
 const LONG_MS: i64 = 4000;
@@ -50,12 +50,16 @@ impl State {
         self.is_healthy(id) && learner.is_some_and(|(learner, _)| learner.serves())
     }
 
-    /// Whether one healthy follower serves, and the other has not been served since it tried to join. The
-    /// first cannot know that the second is healthy, and so stays with its leader until syncLimit.
+    /// Whether one healthy follower serves under a faulty leader, and the other has not been served since
+    /// it tried to join. The first cannot know that the second is healthy, and so stays until syncLimit.
     fn lacks_proof(&self) -> bool {
-        let is_joining =
-            |id| self.is_healthy(id) && self.ensemble.servers[&id].member.is_unproven();
-        SERVERS.into_iter().any(|id| self.is_reliable(id)) && SERVERS.into_iter().any(is_joining)
+        let member = |id: Id| &self.ensemble.servers[&id].member;
+        let stays = |id| {
+            self.is_reliable(id)
+                && member(id).learner().is_some_and(|(_, leader)| !self.is_healthy(leader.0))
+        };
+        let is_joining = |id| self.is_healthy(id) && member(id).is_unproven();
+        SERVERS.into_iter().any(stays) && SERVERS.into_iter().any(is_joining)
     }
 
     fn has_healthy_majority(&self) -> bool {
@@ -87,7 +91,7 @@ impl State {
             self.ensemble.step();
             self.check()?;
             if self.lacks_proof() && self.ensemble.now_ms <= began_ms + SYNC_LIMIT_MS {
-                until_ms = self.ensemble.now_ms + COMMIT_MAX_MS;
+                until_ms += STEP_MS;
             }
             if proposed.is_some_and(|zxid| zxid == self.ensemble.committed()) {
                 return Ok(());
