@@ -135,7 +135,11 @@ export const PLANS: Catalog = {
       "/{path} was replaced by another client at the last moment, and has the restored ACL in place of that client's; check it",
       "/{path} 在最后一刻被其他客户端替换，其 ACL 已被恢复的 ACL 取代；请检查",
     ],
-    ["/{path} was not deleted: it has got a child meanwhile", "/{path} 未删除：它在此期间有了子节点"],
+    ["/{path} was not deleted: it still has a child", "/{path} 未删除：它仍有子节点"],
+    [
+      "/{path} was not deleted: another client has changed it meanwhile",
+      "/{path} 未删除：其他客户端在此期间修改了它",
+    ],
     [
       "{gap:historyGap}; another server or a backup may have all of it",
       "{gap}；其他服务器或备份中可能有完整的记录",

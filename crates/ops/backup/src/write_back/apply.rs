@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 use ops::escape_controls;
 use ops::subtree::{self, Pipeline, Unguarded};
 use proto::jute::Limits;
-use proto::{AclList, EphemeralType, Id, Stat};
+use proto::{AclList, EphemeralType, Id, Stat, guard};
 
 use super::plan::{Action, Plan};
 use super::refill::refill;
@@ -106,28 +106,41 @@ struct Writer<'a> {
 
 impl<'a> Writer<'a> {
     async fn delete_extras(&mut self) -> Result<(), Error> {
+        use ErrorCode::{BadVersion, NoNode, NotEmpty};
         let total = Some(self.plan.extras.len() as u64);
         let mut progress = self.observer.progress(Unit::NodesDeleted, total);
-        for extra in self.plan.extras.iter().rev() {
-            let version = match self.plan.unguarded {
-                Unguarded::Refused => extra.guard,
-                Unguarded::Accepted => extra.version,
-            };
-            let tolerated = &[ErrorCode::NoNode, ErrorCode::NotEmpty, ErrorCode::BadVersion];
-            self.pipeline
-                .send(self.client.delete(&extra.path, Some(version)), 0, tolerated)
-                .await?;
-            progress.add(1);
+        let is_guarded = self.plan.unguarded == Unguarded::Refused;
+        let mut changed = Vec::new();
+        for some in self.plan.extras.rchunks(IN_FLIGHT_REQUESTS) {
+            // The plan may be minutes old, and a version alone does not show a later node.
+            let stats = join_all(some.iter().map(|extra| self.client.exists(&extra.path))).await;
+            for (extra, stat) in some.iter().zip(stats).rev() {
+                match stat? {
+                    Some(stat) if guard::admits(extra.guard, &stat) => {
+                        let version = if is_guarded { extra.guard } else { stat.version };
+                        let reply = self.client.delete(&extra.path, Some(version));
+                        self.pipeline.send(reply, 0, &[NoNode, NotEmpty, BadVersion]).await?;
+                    }
+                    Some(_) => changed.push(extra.path.as_str()),
+                    None => {}
+                }
+                progress.add(1);
+            }
         }
         self.pipeline.drain().await?;
-        for error in &self.pipeline.tolerated {
-            let why = match error.code() {
-                ErrorCode::NotEmpty => "it has got a child",
-                ErrorCode::BadVersion => "another client has changed it",
-                _ => continue,
-            };
-            let path = error.path().unwrap_or_default();
-            self.warnings.push(format!("{path} was not deleted: {why} meanwhile"));
+        let refused = |code| {
+            let errors = self.pipeline.tolerated.iter();
+            errors.filter(move |error| error.code() == code).filter_map(Error::path)
+        };
+        if is_guarded && refused(BadVersion).next().is_some() {
+            subtree::require_guards(self.client).await?;
+        }
+        for path in changed.into_iter().chain(refused(BadVersion)) {
+            self.warnings
+                .push(format!("{path} was not deleted: another client has changed it meanwhile"));
+        }
+        for path in refused(NotEmpty) {
+            self.warnings.push(format!("{path} was not deleted: it still has a child"));
         }
         Ok(())
     }
@@ -457,6 +470,8 @@ mod tests {
             warnings,
             ["/a/replaced was not deleted: another client has changed it meanwhile"]
         );
+        let resumed = plan.resume(&client, 2, Unguarded::Refused, &Silent).await.unwrap();
+        assert_eq!(resumed, warnings);
         assert_eq!(client.exists("/a/written").await.unwrap(), None);
         assert!(client.exists("/a/replaced").await.unwrap().is_some());
     }

@@ -44,7 +44,6 @@ pub(super) enum Action {
 /// A node that did not exist at the restored moment, as the plan has seen it.
 pub(super) struct Extra {
     pub(super) path: String,
-    pub(super) version: i32,
     /// It passes whatever the value is, but not for a later node of the same name.
     pub(super) guard: i32,
 }
@@ -388,7 +387,7 @@ impl<'a> Plan<'a> {
                 unvisited.extend(extras.map(|path| (path, None)));
                 if node.is_none() && stat.ephemeral_owner == 0 {
                     let guard = guard::of_acl(stat.czxid, stat.aversion);
-                    self.extras.push(Extra { path, version: stat.version, guard });
+                    self.extras.push(Extra { path, guard });
                 } else if node.is_none() {
                     let parents =
                         std::iter::successors(path::parent(&path), |child| path::parent(child));

@@ -95,9 +95,12 @@ impl<'a> Report<'a> {
     pub fn result_text(&self, warnings: Option<&[String]>) -> String {
         let [created, finished, overwritten, deleted, ..] =
             self.groups.each_ref().map(|group| group.paths.len());
-        if warnings.is_some() {
+        if let Some(warnings) = warnings {
             let created = created + finished;
-            format!("Restored: {created} created, {overwritten} overwritten, {deleted} deleted.")
+            let except = if warnings.is_empty() { "" } else { ", except as the warnings say" };
+            format!(
+                "Restored: {created} created, {overwritten} overwritten, {deleted} deleted{except}."
+            )
         } else if self.plan.is_empty() && self.shortfalls().is_empty() {
             "Nothing to do.".to_owned()
         } else {

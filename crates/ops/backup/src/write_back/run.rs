@@ -1,6 +1,6 @@
 //! Makes a plan and applies it, with retries after a lost connection.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use client::{Client, ErrorCode};
 use ops::Failure;
@@ -71,8 +71,10 @@ impl<'a> Plan<'a> {
         let mut rest =
             Plan::make(client.clone(), self.subtree, self.args, plan::WINDOW, observer).await?;
         // What others have created since the plan was shown stays.
-        let announced: HashSet<_> = self.extras.iter().map(|it| (&it.path, it.guard)).collect();
-        rest.extras.retain(|extra| announced.contains(&(&extra.path, extra.guard)));
+        let announced: HashMap<_, _> = self.extras.iter().map(|it| (&it.path, it.guard)).collect();
+        rest.extras.retain_mut(|extra| {
+            announced.get(&extra.path).inspect(|guard| extra.guard = **guard).is_some()
+        });
         // So does what they have closed.
         let announced: HashSet<_> = self.loosened.iter().collect();
         if let Some(path) = rest.loosened.iter().find(|path| !announced.contains(path)) {

@@ -42,7 +42,7 @@ pub async fn are_guards_known(client: &Client) -> Result<bool, Error> {
 }
 
 /// Fails if the leader no longer knows guards, and so refuses them although no node has changed.
-pub(super) async fn require_guards(client: &Client) -> Result<(), Error> {
+pub async fn require_guards(client: &Client) -> Result<(), Error> {
     let why = "another server has become the leader; try again";
     let is_known = are_guards_known(client).await?;
     is_known.then_some(()).ok_or_else(|| Error::new(ErrorCode::Unimplemented).because(why))

@@ -35,7 +35,7 @@ pub use export::Export;
 pub use filter::Filter;
 pub use guards::{
     NEEDS_GUARDS, Seen, UNGUARDED_RISK, Unguarded, are_guards_known, delete_together, replace_acl,
-    set_value,
+    require_guards, set_value,
 };
 pub use import::{Import, Imported};
 pub use json::{data_json, parse_data, stat_json};
