@@ -42,5 +42,5 @@ pub use source::ServerHistory;
 pub use stop::request_stop;
 pub use undelete::{Search, Selection, Undelete, Undo, deletion_id};
 pub use verify::{Verified, verify};
-pub use write_back::{Origin, Plan, Recovered, Report, Subtree, WriteOptions, check_path};
+pub use write_back::{Applied, Origin, Plan, Recovered, Report, Subtree, WriteOptions, check_path};
 pub use writer::{BackedUp, Backup, Consent, Location, Options as BackupOptions, Removed};

@@ -88,7 +88,7 @@ pub fn code_name(code: ErrorCode) -> &'static str {
         BadVersion => "version_conflict",
         NodeExists => "node_exists",
         NotEmpty => "not_empty",
-        NoChildrenForEphemerals => "conflict",
+        NoChildrenForEphemerals | crate::subtree::NEEDS_GUARDS => "conflict",
         BadArguments | MarshallingError | InvalidAcl | Unimplemented => "bad_request",
         QuotaExceeded | ThrottledOp | SystemError => "limit",
         AuthFailed | SessionClosedRequireSaslAuth => "not_signed_in",

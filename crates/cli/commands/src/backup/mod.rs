@@ -26,7 +26,7 @@ struct WriteArgs {
     /// Also reset the data and ACLs of nodes that exist
     #[arg(long, alias = "force")]
     overwrite: bool,
-    /// Also delete the nodes in the subtree that did not exist then, except ephemerals
+    /// Also delete the nodes in the subtree that did not exist then, except ephemerals and their ancestors
     #[arg(long)]
     prune: bool,
     /// Leave a sequence counter that would have to advance by more than this [default: refuse above

@@ -1,6 +1,6 @@
 //! What `restore --path` and `undelete` share: show the plan, ask, and apply it.
 
-use backup::{Plan, Recovered, Report, Result};
+use backup::{Applied, Plan, Recovered, Report, Result};
 use command_line::{ClientPort, Connection, Failure, Output, Target, prompt};
 use ops::counted;
 use ops::runtime::wait_for;
@@ -45,12 +45,12 @@ pub(super) fn run(
         return Err(Failure::new(format!("nothing was changed: {cause}")));
     }
 
-    let allowed =
-        match options.check_whole(&report.shortfalls(), "nothing was changed", "--partial") {
-            Err(error) => Err(error.into()),
-            Ok(()) if args.yes || plan.is_empty() => Ok(()),
-            Ok(()) => confirm(&plan, &report, needs_yes, output),
-        };
+    let advice = "To accept that, pass --partial";
+    let allowed = match options.check_whole(&report.shortfalls(), "nothing was changed", advice) {
+        Err(error) => Err(error.into()),
+        Ok(()) if args.yes || plan.is_empty() => Ok(()),
+        Ok(()) => confirm(&plan, &report, needs_yes, output),
+    };
     if allowed.is_err() || plan.is_empty() {
         let printed = print_result(&report, None, output);
         return allowed.and(printed);
@@ -58,10 +58,11 @@ pub(super) fn run(
 
     let consequence = "only a part may be restored. Run the command again to finish";
     wait_for(async { report_interruption(output, consequence) })?;
-    let warnings =
+    let applied =
         plan.apply(ops::subtree::Unguarded::accepted_if(args.yes), connect, &Terminal(output))?;
-    let printed = print_result(&report, Some(&warnings), output);
-    options.check_whole(&warnings, "the restore is incomplete", "--partial")?;
+    let printed = print_result(&report, Some(&applied), output);
+    let advice = "Another run makes a new plan; see it with --dry-run";
+    options.check_whole(&applied.warnings, "the restore is incomplete", advice)?;
     printed
 }
 
@@ -99,18 +100,18 @@ fn confirm(
     }
 }
 
-/// Prints what was done. `warnings` is `None` if the plan was not applied.
+/// Prints what was done. `applied` is `None` if the plan was not applied.
 fn print_result(
     report: &Report<'_>,
-    warnings: Option<&[String]>,
+    applied: Option<&Applied>,
     output: Output,
 ) -> Result<(), Failure> {
     if !output.is_json {
-        for warning in report.warnings(warnings) {
+        for warning in report.warnings(applied) {
             output.note(&format!("warning: {warning}"));
         }
     }
-    output.result(report.result_text(warnings), &report.to_json(warnings, report.paths_shown()))
+    output.result(report.result_text(applied), &report.to_json(applied, report.paths_shown()))
 }
 
 /// Histories have full paths, and the chroot itself may be among the nodes to restore.

@@ -29,13 +29,22 @@ const REFILLS_IN_FLIGHT: usize = 32;
 const ACLS_IN_FLIGHT: usize = 2 * IN_FLIGHT_REQUESTS;
 const IN_FLIGHT_BYTES: usize = 2 << 20;
 
-/// Returns warnings. `attempt` counts from 1.
+/// What has turned out to be impossible while a plan was carried out.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Applied {
+    /// One for each part that was left undone.
+    pub warnings: Vec<String>,
+    /// The nodes that `--prune` was to delete, and that are still there.
+    pub(super) undeleted: HashSet<String>,
+}
+
+/// `attempt` counts from 1.
 pub(super) async fn apply(
     client: &Client,
     plan: &Plan<'_>,
     attempt: u32,
     observer: &dyn Observer,
-) -> Result<Vec<String>, Error> {
+) -> Result<Applied, Error> {
     let needs_caller = plan.nodes().any(|(index, _, _)| has_temporary_acl(plan, index));
     let caller = if needs_caller { acl::caller(client).await? } else { Id::default() };
     let pipeline = Writes {
@@ -45,14 +54,14 @@ pub(super) async fn apply(
     let warnings = Vec::new();
     let mut writer =
         Writer { client, plan, caller, pipeline, warnings, kept: HashSet::new(), observer };
-    writer.delete_extras().await?;
+    let undeleted = writer.delete_extras().await?;
     writer.refill_parents().await?;
     writer.set_data().await?;
     let batch_bytes_max = BATCH_BYTES >> (2 * (attempt - 1));
     writer.create(batch_bytes_max).await?;
     writer.advance_counters(batch_bytes_max).await?;
     writer.set_acls().await?;
-    Ok(writer.warnings)
+    Ok(Applied { warnings: writer.warnings, undeleted })
 }
 
 /// Whether the node has a temporary ACL at some time before the plan's last step.
@@ -105,8 +114,9 @@ struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    async fn delete_extras(&mut self) -> Result<(), Error> {
-        use ErrorCode::{BadVersion, NoNode, NotEmpty};
+    /// Returns the nodes that are still there.
+    async fn delete_extras(&mut self) -> Result<HashSet<String>, Error> {
+        use ErrorCode::{BadVersion, NoAuth, NoNode, NotEmpty};
         let total = Some(self.plan.extras.len() as u64);
         let mut progress = self.observer.progress(Unit::NodesDeleted, total);
         let is_guarded = self.plan.unguarded == Unguarded::Refused;
@@ -115,14 +125,16 @@ impl<'a> Writer<'a> {
             // The plan may be minutes old, and a version alone does not show a later node.
             let stats = join_all(some.iter().map(|extra| self.client.exists(&extra.path))).await;
             for (extra, stat) in some.iter().zip(stats).rev() {
-                match stat? {
-                    Some(stat) if guard::admits(extra.guard, &stat) => {
+                match stat {
+                    Ok(Some(stat)) if guard::admits(extra.guard, &stat) => {
                         let version = if is_guarded { extra.guard } else { stat.version };
                         let reply = self.client.delete(&extra.path, Some(version));
                         self.pipeline.send(reply, 0, &[NoNode, NotEmpty, BadVersion]).await?;
                     }
-                    Some(_) => changed.push(extra.path.as_str()),
-                    None => {}
+                    Ok(None) => {}
+                    Err(error) if error.code() != NoAuth => return Err(error),
+                    // The plan could read the node, so a refusal also shows a change.
+                    Ok(Some(_)) | Err(_) => changed.push(extra.path.as_str()),
                 }
                 progress.add(1);
             }
@@ -135,14 +147,15 @@ impl<'a> Writer<'a> {
         if is_guarded && refused(BadVersion).next().is_some() {
             subtree::require_guards(self.client).await?;
         }
-        for path in changed.into_iter().chain(refused(BadVersion)) {
+        changed.extend(refused(BadVersion));
+        for path in &changed {
             self.warnings
                 .push(format!("{path} was not deleted: another client has changed it meanwhile"));
         }
         for path in refused(NotEmpty) {
             self.warnings.push(format!("{path} was not deleted: it still has a child"));
         }
-        Ok(())
+        Ok(changed.into_iter().chain(refused(NotEmpty)).map(str::to_owned).collect())
     }
 
     async fn refill_parents(&mut self) -> Result<(), Error> {
@@ -394,10 +407,11 @@ impl Writes {
 
 #[cfg(test)]
 mod tests {
-    use proto::Data;
+    use proto::{Data, Zxid};
+    use serde_json::json;
     use testkit::java::{ServerKind, ServerOptions};
 
-    use super::super::{Subtree, WriteOptions};
+    use super::super::{Origin, Report, Subtree, WriteOptions};
     use super::*;
     use crate::observer::Silent;
 
@@ -426,10 +440,11 @@ mod tests {
             assert!(matches!(plan.actions[0], Action::Finish { .. }), "{path}");
             let closed: AclList = temporary.entries()[1..].to_vec().into();
             client.set_acl(path, &closed, None).await.unwrap();
-            let warnings = apply(&client, &plan, 1, &Silent).await.unwrap();
+            let warnings = apply(&client, &plan, 1, &Silent).await.unwrap().warnings;
             assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
             assert!(warnings.last().unwrap().contains("was not restored"), "{warnings:?}");
-            let warnings = plan.resume(&client, 2, Unguarded::Refused, &Silent).await.unwrap();
+            let warnings =
+                plan.resume(&client, 2, Unguarded::Refused, &Silent).await.unwrap().warnings;
             assert_eq!(client.acl(path).await.unwrap().0, closed, "{path}");
             assert!(warnings.last().unwrap().contains("was not restored"), "{warnings:?}");
         }
@@ -452,10 +467,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_node_that_is_replaced_after_the_plan_is_not_pruned() {
+    async fn a_node_that_is_changed_after_the_plan_is_named_and_not_pruned() {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
-        for path in ["/a", "/a/replaced", "/a/written"] {
+        for path in ["/a", "/a/closed", "/a/parent", "/a/replaced", "/a/written"] {
             client.create(path, "").await.unwrap();
         }
         let subtree = subtree_of(Node::read_only("/a", Data::NULL));
@@ -465,15 +480,29 @@ mod tests {
         client.set("/a/written", b"x", None).await.unwrap();
         client.delete("/a/replaced", None).await.unwrap();
         client.create("/a/replaced", "theirs").await.unwrap();
-        let warnings = apply(&client, &plan, 1, &Silent).await.unwrap();
-        assert_eq!(
-            warnings,
-            ["/a/replaced was not deleted: another client has changed it meanwhile"]
-        );
+        let closed = subtree::parse_acl(&["world:anyone:a".to_owned()]).unwrap();
+        client.set_acl("/a/closed", &closed, None).await.unwrap();
+        client.create("/a/parent/child", NewNode::from(CreateMode::Ephemeral)).await.unwrap();
+        let applied = apply(&client, &plan, 1, &Silent).await.unwrap();
+        let mut warnings = applied.warnings.clone();
+        warnings.sort();
+        let expected = [
+            "/a/closed was not deleted: another client has changed it meanwhile",
+            "/a/parent was not deleted: it still has a child",
+            "/a/replaced was not deleted: another client has changed it meanwhile",
+        ];
+        assert_eq!(warnings, expected);
         let resumed = plan.resume(&client, 2, Unguarded::Refused, &Silent).await.unwrap();
-        assert_eq!(resumed, warnings);
+        assert_eq!(resumed, applied);
         assert_eq!(client.exists("/a/written").await.unwrap(), None);
         assert!(client.exists("/a/replaced").await.unwrap().is_some());
+        let origin =
+            Origin { text: String::new(), json: json!({}), zxid: Zxid::default(), shortfall: None };
+        let json = Report::new(&plan, &origin).to_json(Some(&applied), 10);
+        assert_eq!(
+            (&json["deleted"], &json["paths"]["deleted"]),
+            (&json!(1), &json!(["/a/written"]))
+        );
     }
 
     #[tokio::test]

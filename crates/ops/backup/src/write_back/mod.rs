@@ -20,6 +20,7 @@ use tree::{DataTree, NodeId};
 
 use crate::error::{Error, Result, refuse};
 use crate::replay::State;
+pub use apply::Applied;
 pub(crate) use deleted::{Deleted, collect as collect_deleted};
 use ops::subtree::path::{is_within, join};
 pub use plan::Plan;

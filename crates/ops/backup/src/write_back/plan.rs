@@ -42,6 +42,7 @@ pub(super) enum Action {
 }
 
 /// A node that did not exist at the restored moment, as the plan has seen it.
+#[derive(Clone)]
 pub(super) struct Extra {
     pub(super) path: String,
     /// It passes whatever the value is, but not for a later node of the same name.
@@ -84,6 +85,34 @@ pub struct Plan<'a> {
 impl<'a> Plan<'a> {
     pub(super) async fn make(
         client: Client,
+        subtree: &'a Subtree,
+        args: &'a WriteOptions,
+        window: usize,
+        observer: &dyn Observer,
+    ) -> Result<Self, Error> {
+        let mut plan = Plan::compare_all(&client, subtree, args, window, observer).await?;
+        if args.prune {
+            plan.find_extras(&client).await?;
+        }
+        plan.find_risks(&client).await?;
+        Ok(plan)
+    }
+
+    /// What is left after an interruption. It prunes the same nodes as this plan, so that what others have
+    /// created since stays, and each node that cannot be deleted is named.
+    pub(super) async fn rest(
+        &self,
+        client: &Client,
+        observer: &dyn Observer,
+    ) -> Result<Self, Error> {
+        let mut rest = Plan::compare_all(client, self.subtree, self.args, WINDOW, observer).await?;
+        rest.extras.clone_from(&self.extras);
+        rest.find_risks(client).await?;
+        Ok(rest)
+    }
+
+    async fn compare_all(
+        client: &Client,
         subtree: &'a Subtree,
         args: &'a WriteOptions,
         window: usize,
@@ -135,18 +164,20 @@ impl<'a> Plan<'a> {
                 }
             }
         }
-        if args.prune {
-            plan.find_extras(&client).await?;
-        }
-        plan.find_ungranted(&client).await?;
-        plan.find_containers(&client).await?;
-        let changes_existing = |(index, _, action)| {
-            matches!(action, Action::Overwrite { .. }) || needs_final_acl(&plan, index)
-        };
-        if !plan.extras.is_empty() || plan.nodes().any(changes_existing) {
-            plan.unguarded = Unguarded::needed(&client).await?;
-        }
         Ok(plan)
+    }
+
+    /// Finds what the user has to be told about the planned writes.
+    async fn find_risks(&mut self, client: &Client) -> Result<(), Error> {
+        self.find_ungranted(client).await?;
+        self.find_containers(client).await?;
+        let changes_existing = |(index, _, action)| {
+            matches!(action, Action::Overwrite { .. }) || needs_final_acl(self, index)
+        };
+        if !self.extras.is_empty() || self.nodes().any(changes_existing) {
+            self.unguarded = Unguarded::needed(client).await?;
+        }
+        Ok(())
     }
 
     pub(super) fn nodes(&self) -> impl Iterator<Item = (usize, &'a Node, Action)> {

@@ -4,6 +4,7 @@ use ops::{counted, escape_controls};
 use serde_json::{Value, json};
 
 use super::Origin;
+use super::apply::Applied;
 use super::plan::{Action, Plan};
 
 /// How many paths of each kind are shown, except in a dry run.
@@ -71,12 +72,11 @@ impl<'a> Report<'a> {
         self.origin.shortfall.iter().cloned().chain(self.plan.shortfalls()).collect()
     }
 
-    /// `warnings` is `None` if the plan was not carried out.
-    pub fn to_json(&self, warnings: Option<&[String]>, paths_max: usize) -> Value {
-        let is_applied = warnings.is_some();
-        let warnings = self.warnings(warnings);
+    /// `applied` is `None` if the plan was not carried out.
+    pub fn to_json(&self, applied: Option<&Applied>, paths_max: usize) -> Value {
+        let warnings = self.warnings(applied);
         let mut json = self.origin.json.clone();
-        json["applied"] = is_applied.into();
+        json["applied"] = applied.is_some().into();
         json["dry_run"] = self.plan.args.dry_run.into();
         json["ephemerals"] = self.plan.subtree.ephemerals.into();
         json["sequence_counters"] = self.counters.into();
@@ -85,17 +85,20 @@ impl<'a> Report<'a> {
         json["warnings"] = json!(warnings);
         json["opens"] = json!(self.plan.openings());
         for Group { key, paths, .. } in &self.groups {
+            let is_done = |path: &&&str| applied.is_none_or(|it| !it.undeleted.contains(**path));
+            let paths: Vec<_> = paths.iter().filter(is_done).collect();
             json[key] = paths.len().into();
             json["paths"][key] = json!(paths[..paths.len().min(paths_max)]);
         }
         json
     }
 
-    /// `warnings` is `None` if the plan was not carried out.
-    pub fn result_text(&self, warnings: Option<&[String]>) -> String {
+    /// `applied` is `None` if the plan was not carried out.
+    pub fn result_text(&self, applied: Option<&Applied>) -> String {
         let [created, finished, overwritten, deleted, ..] =
             self.groups.each_ref().map(|group| group.paths.len());
-        if let Some(warnings) = warnings {
+        if let Some(Applied { warnings, undeleted }) = applied {
+            let deleted = deleted - undeleted.len();
             let created = created + finished;
             let except = if warnings.is_empty() { "" } else { ", except as the warnings say" };
             format!(
@@ -147,13 +150,13 @@ impl<'a> Report<'a> {
 
     /// The shortfalls, the counters that the user has chosen to leave, and the warnings of applying
     /// the plan.
-    pub fn warnings(&self, applied: Option<&[String]>) -> Vec<String> {
+    pub fn warnings(&self, applied: Option<&Applied>) -> Vec<String> {
         let is_chosen = self.plan.args.max_sequence_steps.is_some();
         self.shortfalls()
             .into_iter()
             .chain(self.plan.counters_left().filter(|_| is_chosen))
             .chain(self.plan.kinds_left())
-            .chain(applied.unwrap_or_default().iter().cloned())
+            .chain(applied.into_iter().flat_map(|applied| applied.warnings.iter().cloned()))
             .collect()
     }
 }

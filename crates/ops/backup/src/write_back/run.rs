@@ -1,6 +1,6 @@
 //! Makes a plan and applies it, with retries after a lost connection.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
 use client::{Client, ErrorCode};
 use ops::Failure;
@@ -8,6 +8,7 @@ use ops::runtime::wait_for;
 use ops::subtree::{NEEDS_GUARDS, UNGUARDED_RISK, Unguarded};
 use serde_json::Value;
 
+use super::apply::Applied;
 use super::plan::{self, Action, Plan};
 use super::report::Report;
 use super::{Origin, Restrictions, Subtree, WriteOptions, apply, forbidden};
@@ -31,16 +32,16 @@ impl<'a> Plan<'a> {
         wait_for(retry(connect, make))
     }
 
-    /// Writes to the ensemble. Returns a warning for each part that turned out to be impossible.
+    /// Writes to the ensemble.
     /// `unguarded` decides about writes that become necessary later, and that this plan has not announced.
     pub fn apply(
         &self,
         unguarded: Unguarded,
         connect: impl AsyncFn() -> Result<Client, Failure>,
         observer: &dyn Observer,
-    ) -> Result<Vec<String>> {
+    ) -> Result<Applied> {
         let mut attempt = 0;
-        let warnings = wait_for(retry(connect, async |client| {
+        let applied = wait_for(retry(connect, async |client| {
             attempt += 1;
             if attempt == 1 {
                 apply::apply(&client, self, attempt, observer).await
@@ -48,7 +49,7 @@ impl<'a> Plan<'a> {
                 self.resume(&client, attempt, unguarded, observer).await
             }
         }));
-        warnings.map_err(|error| {
+        applied.map_err(|error| {
             let mut failure = Failure::from(error);
             if failure.code == Some(NEEDS_GUARDS) {
                 failure = Failure::new(format!("the rest needs a confirmation: {UNGUARDED_RISK}"));
@@ -67,15 +68,9 @@ impl<'a> Plan<'a> {
         attempt: u32,
         unguarded: Unguarded,
         observer: &dyn Observer,
-    ) -> Result<Vec<String>, client::Error> {
-        let mut rest =
-            Plan::make(client.clone(), self.subtree, self.args, plan::WINDOW, observer).await?;
-        // What others have created since the plan was shown stays.
-        let announced: HashMap<_, _> = self.extras.iter().map(|it| (&it.path, it.guard)).collect();
-        rest.extras.retain_mut(|extra| {
-            announced.get(&extra.path).inspect(|guard| extra.guard = **guard).is_some()
-        });
-        // So does what they have closed.
+    ) -> Result<Applied, client::Error> {
+        let rest = self.rest(client, observer).await?;
+        // What others have closed since the plan was shown stays closed.
         let announced: HashSet<_> = self.loosened.iter().collect();
         if let Some(path) = rest.loosened.iter().find(|path| !announced.contains(path)) {
             return Err(client::Error::new(ErrorCode::BadVersion).at(path));
@@ -84,7 +79,8 @@ impl<'a> Plan<'a> {
         if rest.unguarded == Unguarded::Accepted && !is_accepted {
             return Err(client::Error::new(NEEDS_GUARDS).because(UNGUARDED_RISK));
         }
-        let mut warnings = apply::apply(client, &rest, attempt, observer).await?;
+        let mut applied = apply::apply(client, &rest, attempt, observer).await?;
+        let warnings = &mut applied.warnings;
         let is_left = |(index, _, action): &(usize, _, Action)| {
             matches!(action, Action::Keep | Action::Unreadable)
                 && apply::needs_final_acl(self, *index)
@@ -94,7 +90,7 @@ impl<'a> Plan<'a> {
         let known = self.shortfalls();
         warnings
             .extend(rest.shortfalls().into_iter().filter(|shortfall| !known.contains(shortfall)));
-        Ok(warnings)
+        Ok(applied)
     }
 }
 
@@ -123,10 +119,11 @@ pub(crate) fn restore_once(
     let report = Report::new(&plan, origin);
     let mut fingerprint = plan.fingerprint;
     plan.openings().iter().for_each(|opening| fingerprint.add(opening));
-    let mut warnings = None;
+    let mut applied = None;
     if !args.dry_run {
         fingerprint.require(*shown_plan)?;
-        args.check_whole(&report.shortfalls(), "nothing was changed", "partial=true")?;
+        let advice = "To accept that, pass partial=true";
+        args.check_whole(&report.shortfalls(), "nothing was changed", advice)?;
     }
     if let Some(opening) = plan.openings().first()
         && !args.dry_run
@@ -135,11 +132,12 @@ pub(crate) fn restore_once(
         refuse!("nothing was changed: {opening}. To accept that, pass confirm=true");
     }
     if !args.dry_run && !plan.is_empty() {
-        let failed = wait_for(apply::apply(client, &plan, 1, &Silent)).map_err(Failure::from)?;
-        args.check_whole(&failed, "the restore is incomplete", "partial=true")?;
-        warnings = Some(failed);
+        let done = wait_for(apply::apply(client, &plan, 1, &Silent)).map_err(Failure::from)?;
+        let advice = "Another run makes a new plan; see it with dry_run=true";
+        args.check_whole(&done.warnings, "the restore is incomplete", advice)?;
+        applied = Some(done);
     }
-    let mut json = report.to_json(warnings.as_deref(), PATHS_MAX);
+    let mut json = report.to_json(applied.as_ref(), PATHS_MAX);
     json["plan"] = fingerprint.to_string().into();
     // They are only counted.
     json["paths"]["unreadable"] = Value::Array(Vec::new());
@@ -147,12 +145,12 @@ pub(crate) fn restore_once(
 }
 
 impl WriteOptions {
-    /// Refuses shortfalls unless `partial` is set. The message begins with `outcome`, and names
-    /// `option` as the way to set it.
-    pub fn check_whole(&self, shortfalls: &[String], outcome: &str, option: &str) -> Result<()> {
+    /// Refuses shortfalls unless `partial` is set. The message begins with `outcome`, and ends
+    /// with `advice`.
+    pub fn check_whole(&self, shortfalls: &[String], outcome: &str, advice: &str) -> Result<()> {
         let Some(first) = shortfalls.first().filter(|_| !self.partial) else { return Ok(()) };
         let more = (shortfalls.len() > 1).then(|| format!(" (and {} more)", shortfalls.len() - 1));
-        refuse!("{outcome}: {first}{}. To accept that, pass {option}", more.unwrap_or_default())
+        refuse!("{outcome}: {first}{}. {advice}", more.unwrap_or_default())
     }
 }
 

@@ -45,7 +45,7 @@ pub async fn are_guards_known(client: &Client) -> Result<bool, Error> {
 pub async fn require_guards(client: &Client) -> Result<(), Error> {
     let why = "another server has become the leader; try again";
     let is_known = are_guards_known(client).await?;
-    is_known.then_some(()).ok_or_else(|| Error::new(ErrorCode::Unimplemented).because(why))
+    is_known.then_some(()).ok_or_else(|| Error::new(NEEDS_GUARDS).because(why))
 }
 
 /// A node's value as a user has seen it.

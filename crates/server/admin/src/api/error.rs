@@ -94,7 +94,9 @@ fn describe(code: ErrorCode) -> (StatusCode, &'static str, &'static str) {
         NoNode => (StatusCode::NOT_FOUND, ""),
         NoAuth => (StatusCode::FORBIDDEN, "; an ACL or a missing role forbids this"),
         BadVersion => (StatusCode::CONFLICT, "; it has changed, read it again"),
-        NodeExists | NotEmpty | NoChildrenForEphemerals => (StatusCode::CONFLICT, ""),
+        NodeExists | NotEmpty | NoChildrenForEphemerals | NEEDS_GUARDS => {
+            (StatusCode::CONFLICT, "")
+        }
         BadArguments | MarshallingError => (StatusCode::BAD_REQUEST, ""),
         InvalidAcl => {
             (StatusCode::BAD_REQUEST, "; check its schemes and ids, and sign in to use `auth`")
