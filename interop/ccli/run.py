@@ -115,7 +115,8 @@ class Normalizer:
     LOG = re.compile(r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d")
 
     def __init__(self, port):
-        self._port = str(port)
+        # The digits of the port may also occur inside a session id.
+        self._port = re.compile(rf"\b{port}\b")
         self._sessions = {}
 
     def __call__(self, lines):
@@ -123,7 +124,7 @@ class Normalizer:
         return fold(sort_children([self._line(line) for line in kept]))
 
     def _line(self, line):
-        line = self.TIME.sub("time = <ms>", line).replace(self._port, "<port>")
+        line = self._port.sub("<port>", self.TIME.sub("time = <ms>", line))
         return self.SESSION.sub(self._session, self.DATE.sub("= <date>", line))
 
     def _session(self, match):

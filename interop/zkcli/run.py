@@ -177,11 +177,12 @@ class Normalizer:
     BUILD = re.compile(r"(CLI version: 3\.9\.6)-\S+, built on [-\d]+ [:\d]+ UTC$")
 
     def __init__(self, port):
-        self._port = str(port)
+        # The digits of the port may also occur inside a session id.
+        self._port = re.compile(rf"\b{port}\b")
         self._sessions = {}
 
     def __call__(self, line):
-        line = self.DATE.sub("<date>", line).replace(self._port, "<port>")
+        line = self._port.sub("<port>", self.DATE.sub("<date>", line))
         line = self.BUILD.sub(r"\1-<build>", self.SESSION.sub(self._session, line))
         # getEphemerals prints a set in the order of its hash table.
         if match := self.SET.match(line):
