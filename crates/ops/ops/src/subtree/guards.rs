@@ -7,7 +7,7 @@ use proto::guard;
 pub const UNGUARDED_RISK: &str = "the leader checks only versions, so this can also hit a node that \
                                   another client deletes and creates again at the last moment";
 
-/// The error of a write that needs [`Unguarded::Accepted`]. Nothing has been written. No server sends
+/// The error of a write that needs [`Unguarded::Accepted`]. That write was not made. No server sends
 /// this code.
 pub const NEEDS_GUARDS: ErrorCode = ErrorCode::ApiError;
 
