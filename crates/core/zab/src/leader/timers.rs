@@ -42,8 +42,8 @@ impl Leader {
             detector.interval_ended(interval_ms);
         }
         // An ACKEPOCH counts only while its sender runs: it may restart without its disk.
-        let has_promised = |peer: &Peer| matches!(peer.stage, Stage::Promised { .. });
-        for learner in self.learners(|peer| has_promised(peer) && peer.is_silent()) {
+        let awaits_quorum = |peer: &Peer| matches!(peer.stage, Stage::Promised { .. });
+        for learner in self.learners(|peer| awaits_quorum(peer) && peer.is_silent()) {
             self.close(learner, Closed::HeartbeatTimeout);
         }
         self.yield_to_passed_over(now_ms);
@@ -136,9 +136,13 @@ impl Leader {
 
     /// A proposal that the local disk has not written within syncLimit, if it is committed or the
     /// followers are a quorum by themselves. The ensemble is better off with another leader then.
+    /// A follower counts once it has promised the epoch: its history may wait for this very disk.
     fn overdue_on_own_disk(&self, now_ms: i64) -> Option<Zxid> {
         let overdue = self.own_unacked.overdue(now_ms, self.limits.sync_ms());
-        let follows = |server| self.peers.values().any(|peer| peer.counted_as() == Some(server));
+        let can_succeed = |peer: &&Peer| peer.has_promised() && self.is_alive(now_ms, peer);
+        let follows = |server| {
+            self.peers.values().filter(can_succeed).any(|peer| peer.counted_as() == Some(server))
+        };
         overdue.filter(|proposal| {
             *proposal <= self.committed
                 || (self.limits.detects_stalls() && self.quorums.is_quorum(follows))

@@ -52,11 +52,6 @@ impl Learner {
         self.limits.detects_stalls() && self.wait.waited_ms >= limit_ms.max(1)
     }
 
-    /// Whether the leader has made no progress for `syncLimit`.
-    pub(crate) fn has_waited_for_sync_limit(&self) -> bool {
-        self.wait.waited_ms >= self.limits.sync_ms()
-    }
-
     /// Counts an interval of this server's timer.
     pub(crate) fn count_wait(&mut self, interval_ms: i64) {
         if matches!(self.phase, Phase::Serving | Phase::Ended) {

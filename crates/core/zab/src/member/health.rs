@@ -188,10 +188,9 @@ impl Member {
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
         let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
-        // A server that serves risks no election that may fail, until its leader has committed nothing for
-        // `syncLimit`. That leader's disk is then overdue, and only a successor can end the wait.
-        let needs_proof = self.serves()
-            && !self.learner().is_some_and(|(learner, _)| learner.has_waited_for_sync_limit());
+        // A server that serves risks no election that may fail. A leader whose disk keeps a follower from
+        // joining sees that itself, and ends its role after `syncLimit`.
+        let needs_proof = self.serves();
         rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, needs_proof)
     }
 
