@@ -4,6 +4,7 @@
 mod back_up;
 mod longest_history;
 mod restore;
+mod secret;
 mod signals;
 mod terminal;
 mod undelete;
@@ -39,8 +40,8 @@ struct WriteArgs {
 }
 
 impl WriteArgs {
-    fn options(&self) -> WriteOptions {
+    fn options(&self, secret: String) -> WriteOptions {
         let WriteArgs { dry_run, overwrite, prune, max_sequence_steps, partial, .. } = *self;
-        WriteOptions { dry_run, overwrite, prune, max_sequence_steps, partial }
+        WriteOptions { dry_run, overwrite, prune, max_sequence_steps, partial, secret }
     }
 }

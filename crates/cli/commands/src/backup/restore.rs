@@ -24,7 +24,7 @@ Examples:
 #[command(after_help = EXAMPLES, group = ArgGroup::new("target").required(true))]
 pub struct Args {
     /// A backup (a directory or s3://BUCKET/PREFIX), or a dataDir of Oxkeeper or Apache ZooKeeper
-    #[arg(long, value_name = "SOURCE")]
+    #[arg(long, value_name = "SOURCE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     from: String,
     /// The dataLogDir that belongs to that dataDir
     #[arg(long, value_name = "DIR")]

@@ -104,6 +104,12 @@ impl Token {
         if expected.verify_slice(&mac).is_ok() { Verdict::Right } else { Verdict::Wrong }
     }
 
+    /// A secret for one purpose, which gives away neither the token nor a proof.
+    pub fn derive(&self, purpose: &str) -> String {
+        let mac = self.mac(&format!("secret for {purpose}")).finalize().into_bytes();
+        BASE64_URL_SAFE_NO_PAD.encode(mac)
+    }
+
     fn id(&self) -> String {
         BASE64_URL_SAFE_NO_PAD.encode(&self.mac("id").finalize().into_bytes()[..9])
     }

@@ -33,6 +33,8 @@ pub struct Undelete<'a> {
     pub confirm: bool,
     /// The `plan` of a dry run.
     pub plan: Option<&'a str>,
+    /// See [`WriteOptions::secret`].
+    pub secret: &'a str,
     /// Whether the caller may read the node at this path, with this ACL.
     pub may_read: &'a dyn Fn(&str, &AclList) -> bool,
     /// Counts all that the undelete holds.
@@ -90,6 +92,7 @@ impl Undelete<'_> {
             prune: false,
             max_sequence_steps: None,
             partial: self.partial,
+            secret: self.secret.to_owned(),
         };
         let limits = Restrictions {
             hidden_ancestors,

@@ -8,28 +8,43 @@ use std::net::Ipv4Addr;
 
 use client::{Client, Error, ErrorCode};
 use ops::subtree::{Unguarded, gained_permissions, is_login, replace_acl};
-use proto::{Acl, AclList, Id, Stat, perms};
+use peer::auth::digest_id;
+use proto::{Acl, AclList, DigestAlgorithm, Id, Stat, perms};
+
+/// The digest user whose password is [`super::WriteOptions::secret`].
+const USER: &str = "oxkeeper-restore";
+/// A client cannot ask for the servers' `digestAlg`. These are the values that Apache documents.
+const ALGORITHMS: [DigestAlgorithm; 3] =
+    [DigestAlgorithm::Sha1, DigestAlgorithm::Sha256, DigestAlgorithm::Sha3_256];
 
 fn mark(aversion: i32) -> Acl {
     let address = Ipv4Addr::from_bits(aversion.cast_unsigned());
     Acl { perms: 0, id: Id::new("ip", &format!("{address}/32")) }
 }
 
-/// The identity that names this session in an ACL.
-pub(super) async fn caller(client: &Client) -> Result<Id, Error> {
+/// Logs in as [`USER`] where that is needed, and returns what names this session in a temporary ACL.
+///
+/// Its address would admit every account of its host, and its own digest would show the node's owner a
+/// hash of its password.
+pub(super) async fn log_in(client: &Client, secret: &str) -> Result<Vec<Id>, Error> {
     let ids = match client.who_am_i().await {
         Err(error) if error.code() == ErrorCode::Unimplemented => Vec::new(),
         ids => ids?,
     };
-    let address = ids.iter().find(|id| id.scheme() == "ip").filter(|_| !ids.iter().any(is_login));
-    Ok(address.cloned().unwrap_or_else(|| Id::new("auth", "")))
+    let is_public = |id: &Id| matches!(id.scheme(), "sasl" | "x509");
+    if ids.iter().any(is_public) && ids.iter().filter(|id| is_login(id)).all(is_public) {
+        return Ok(vec![Id::new("auth", "")]);
+    }
+    let login = format!("{USER}:{secret}");
+    client.add_auth("digest", login.as_bytes()).await?;
+    Ok(ALGORITHMS.map(|algorithm| Id::new("digest", &digest_id(algorithm, &login))).into())
 }
 
 /// The error of [`replace`] if it has closed a node.
 pub(super) const CLOSED: ErrorCode = ErrorCode::RuntimeInconsistency;
 /// What then follows the node's path in a warning.
 pub(super) const CLOSED_WARNING: &str = "was replaced by another client at the last moment, and has lost \
- that client's ACL; it admits only you until you set one";
+ that client's ACL; it admits only the logins of this restore until you set one";
 
 /// As [`replace_acl`]. Under a leader without guards the write may reach a later node of that name,
 /// whose own ACL is then unknown. That node is closed to all but the caller, so that it opens to nobody.
@@ -42,7 +57,7 @@ pub(super) async fn replace(
 ) -> Result<Stat, Error> {
     let outcome = replace_acl(client, path, seen, acl, unguarded).await;
     if outcome.as_ref().is_err_and(|error| error.code() == ErrorCode::DataInconsistency) {
-        let closed = vec![Acl { perms: perms::ALL, id: caller(client).await? }].into();
+        let closed = vec![Acl { perms: perms::ALL, id: Id::new("auth", "") }].into();
         if client.set_acl(path, &closed, Some(seen.aversion.wrapping_add(1))).await.is_ok() {
             return Err(Error::new(CLOSED).at(path));
         }
@@ -51,9 +66,9 @@ pub(super) async fn replace(
 }
 
 /// `aversion` is the version that the ACL will have.
-pub(super) fn temporary(acl: &AclList, caller: &Id, aversion: i32) -> AclList {
-    let added = [Acl { perms: perms::ALL, id: caller.clone() }, mark(aversion)];
-    [acl.entries(), &added].concat().into()
+pub(super) fn temporary(acl: &AclList, caller: &[Id], aversion: i32) -> AclList {
+    let added = caller.iter().map(|id| Acl { perms: perms::ALL, id: id.clone() });
+    Vec::from_iter(acl.entries().iter().cloned().chain(added).chain([mark(aversion)])).into()
 }
 
 /// The same temporary ACL for the version after `aversion`.

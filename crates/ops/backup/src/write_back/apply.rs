@@ -45,8 +45,9 @@ pub(super) async fn apply(
     attempt: u32,
     observer: &dyn Observer,
 ) -> Result<Applied, Error> {
-    let needs_caller = plan.nodes().any(|(index, _, _)| has_temporary_acl(plan, index));
-    let caller = if needs_caller { acl::caller(client).await? } else { Id::default() };
+    let needs_caller = plan.nodes().any(|(index, _, _)| needs_final_acl(plan, index));
+    let caller =
+        if needs_caller { acl::log_in(client, &plan.args.secret).await? } else { Vec::new() };
     let pipeline = Writes {
         sent: Pipeline::with_window(IN_FLIGHT_REQUESTS).with_bytes(IN_FLIGHT_BYTES),
         tolerated: Vec::new(),
@@ -105,7 +106,7 @@ fn is_oversized(node: &Node) -> bool {
 struct Writer<'a> {
     client: &'a Client,
     plan: &'a Plan<'a>,
-    caller: Id,
+    caller: Vec<Id>,
     pipeline: Writes,
     warnings: Vec<String>,
     /// The indexes of the planned refills that were not made.
@@ -421,6 +422,7 @@ mod tests {
         prune: false,
         max_sequence_steps: None,
         partial: false,
+        secret: String::new(),
     };
 
     fn subtree_of(node: Node) -> Subtree {
@@ -431,12 +433,13 @@ mod tests {
     async fn a_temporary_acl_that_is_changed_after_the_plan_stays_as_it_is() {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let client = Client::connect(&server.connect_string()).await.unwrap();
-        let temporary = acl::temporary(&AclList::read_only(), &Id::new("ip", "127.0.0.1"), 0);
+        let temporary = acl::temporary(&AclList::read_only(), &[Id::new("ip", "127.0.0.1")], 0);
         for (path, data) in [("/written", Data::NULL), ("/unwritten", Data::new(b"old"))] {
             let left = NewNode::from(CreateMode::Persistent).acl(temporary.clone());
             client.create(path, left).await.unwrap();
             let subtree = subtree_of(Node::read_only(path, data));
-            let plan = Plan::make(client.clone(), &subtree, &KEEPING, 1, &Silent).await.unwrap();
+            let args = KEEPING;
+            let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
             assert!(matches!(plan.actions[0], Action::Finish { .. }), "{path}");
             let closed: AclList = temporary.entries()[1..].to_vec().into();
             client.set_acl(path, &closed, None).await.unwrap();
@@ -517,19 +520,50 @@ mod tests {
         let private = subtree::parse_acl(&entries.map(str::to_owned)).unwrap();
         client.create("/a", NewNode::from("secret").acl(private)).await.unwrap();
         let subtree = subtree_of(Node::read_only("/a", Data::new(b"old")));
-        let overwriting = WriteOptions { overwrite: true, ..KEEPING };
+        let (overwriting, keeping) = (WriteOptions { overwrite: true, ..KEEPING }, KEEPING);
         let plan = |args| Plan::make(client.clone(), &subtree, args, 1, &Silent);
         // The run fails between the first ACL and the value.
         let mut interrupted = plan(&overwriting).await.unwrap();
         interrupted.acl_guards.insert(0, i32::MAX);
         apply(&client, &interrupted, 1, &Silent).await.unwrap_err();
-        let keeping = plan(&KEEPING).await.unwrap();
+        let keeping = plan(&keeping).await.unwrap();
         assert!(keeping.shortfalls()[0].contains("temporary ACL on /a"));
         apply(&client, &keeping, 1, &Silent).await.unwrap();
         assert!(reader.get("/a").await.is_ok(), "whoever both ACLs admit keeps reading");
         assert_eq!(stranger.get("/a").await.unwrap_err().code(), ErrorCode::NoAuth);
         apply(&client, &plan(&overwriting).await.unwrap(), 1, &Silent).await.unwrap();
         assert_eq!(stranger.get("/a").await.unwrap().0.bytes(), Some(&b"old"[..]));
+    }
+
+    #[tokio::test]
+    async fn an_unfinished_node_admits_only_its_owner_and_the_secret() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let connect = async || Client::connect(&server.connect_string()).await.unwrap();
+        let owner = connect().await;
+        owner.add_auth("digest", b"super:test").await.unwrap();
+        let entry = "digest:super:D/InIHSb7yEEbrWz8b9l71RjZJU=:cdrwa".to_owned();
+        let private = subtree::parse_acl(&[entry]).unwrap();
+        for (path, login) in [("/anonymous", None), ("/named", Some(b"operator:password"))] {
+            let node = Node::read_only(path, Data::new(b"old"));
+            let subtree = subtree_of(Node { acl: private.clone(), counter: 1, ..node });
+            let first = connect().await;
+            if let Some(login) = login {
+                first.add_auth("digest", login).await.unwrap();
+            }
+            let caller = acl::log_in(&first, "secret").await.unwrap();
+            let unfinished = NewNode::from("old").acl(acl::temporary(&private, &caller, 0));
+            first.create(path, unfinished).await.unwrap();
+            assert_eq!(connect().await.get(path).await.unwrap_err().code(), ErrorCode::NoAuth);
+            let shown = owner.acl(path).await.unwrap().0;
+            assert!(shown.entries().iter().all(|entry| !entry.id.text().starts_with("operator")));
+            for (secret, finishes) in [("another", false), ("secret", true)] {
+                let (client, args) =
+                    (connect().await, WriteOptions { secret: secret.to_owned(), ..KEEPING });
+                let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+                apply(&client, &plan, 1, &Silent).await.unwrap();
+                assert_eq!(owner.acl(path).await.unwrap().0 == private, finishes, "{path}");
+            }
+        }
     }
 
     #[tokio::test]

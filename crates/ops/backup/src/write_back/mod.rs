@@ -32,13 +32,15 @@ const SEQUENCE_STEPS_MAX: u32 = 10_000_000;
 const NODE_BYTES: usize = 2 * size_of::<Node>() + 64;
 
 /// How a subtree is written, as the options of the same names say.
-#[derive(Debug)]
 pub struct WriteOptions {
     pub dry_run: bool,
     pub overwrite: bool,
     pub prune: bool,
     pub max_sequence_steps: Option<u32>,
     pub partial: bool,
+    /// Opens the nodes that are not finished yet. Only a run with the same secret can finish them
+    /// without their owner's rights. The session keeps that login.
+    pub secret: String,
 }
 
 impl WriteOptions {

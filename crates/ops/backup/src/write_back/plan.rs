@@ -118,6 +118,22 @@ impl<'a> Plan<'a> {
         window: usize,
         observer: &dyn Observer,
     ) -> Result<Self, Error> {
+        let plan = Plan::compare_readable(client, subtree, args, window, observer).await?;
+        if !plan.actions.contains(&Action::Unreadable) {
+            return Ok(plan);
+        }
+        // An earlier run may have left a temporary ACL there.
+        acl::log_in(client, &args.secret).await?;
+        Plan::compare_readable(client, subtree, args, window, observer).await
+    }
+
+    async fn compare_readable(
+        client: &Client,
+        subtree: &'a Subtree,
+        args: &'a WriteOptions,
+        window: usize,
+        observer: &dyn Observer,
+    ) -> Result<Self, Error> {
         let nodes = &subtree.nodes;
         let actions = vec![Action::Create; nodes.len()];
         let steps = nodes.iter().map(|node| node.counter).collect();

@@ -41,19 +41,7 @@ impl Sessions {
         if !access.is_serving() {
             return Err(Error::no_quorum());
         }
-        let client = self.get(access, None, || {
-            let access = access.clone();
-            Ok(options().connector(move || access.connect()).open("localhost")?.0)
-        })?;
-        let mut connected = pin!(client.connected());
-        loop {
-            if let Ok(result) = timeout(CONNECT_POLL, &mut connected).await {
-                return Ok(result.map(|()| client.clone())?);
-            }
-            if let Some(trouble) = client.trouble() {
-                return Err(refusal(access, &trouble));
-            }
-        }
+        connected(access, self.get(access, None, || open_local(access))?).await
     }
 
     /// A session with another member's client port, which may still be connecting.
@@ -105,6 +93,28 @@ impl Sessions {
             tokio::spawn(sweep(Arc::downgrade(&self.0)));
         }
         Ok(client)
+    }
+}
+
+/// A session with this server that no other request uses, connected.
+pub(crate) async fn unshared(access: &Access) -> Result<Client> {
+    connected(access, open_local(access)?).await
+}
+
+fn open_local(access: &Access) -> Result<Client, client::Error> {
+    let access = access.clone();
+    Ok(options().connector(move || access.connect()).open("localhost")?.0)
+}
+
+async fn connected(access: &Access, client: Client) -> Result<Client> {
+    let mut connected = pin!(client.connected());
+    loop {
+        if let Ok(result) = timeout(CONNECT_POLL, &mut connected).await {
+            return Ok(result.map(|()| client.clone())?);
+        }
+        if let Some(trouble) = client.trouble() {
+            return Err(refusal(access, &trouble));
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use crate::api::error::Result;
 use crate::api::jobs::on_thread;
 use crate::api::request::{Caller, NodePath};
+use crate::api::sessions;
 use crate::{Action, json_response};
 
 #[derive(Deserialize)]
@@ -32,6 +33,9 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
     let slot = caller.api.jobs.undeletes.acquire(&caller.access).await;
     // The deletion may have been made through another server a moment ago.
     caller.client.sync("/").await?;
+    // A restore may add a login, which must not count for the caller's other requests.
+    let client = sessions::unshared(&caller.access).await?;
+    let secret = caller.access.server().secret_for(caller.access.ids());
     on_thread(move || {
         let caller = caller;
         let _slot = slot;
@@ -46,11 +50,12 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
             overwrite: query.overwrite,
             confirm: query.confirm,
             plan: query.plan.as_deref(),
+            secret: &secret,
             may_read: &|path, acl| caller.access.may_read(path, acl),
             memory: &caller.memory,
             reply_bytes: caller.access.request_max_bytes(),
         };
-        let mut response = json_response(&undelete.run(history, snap_dir, &caller.client)?);
+        let mut response = json_response(&undelete.run(history, snap_dir, &client)?);
         let is_change = !query.list && !query.dry_run;
         response.extensions_mut().insert(if is_change {
             Action::Done(query.path.to_string())

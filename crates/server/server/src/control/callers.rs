@@ -73,6 +73,12 @@ impl ServerHandle {
         self.shared.policy.authorize(caller, capability, self.root_acl().as_ref())
     }
 
+    /// A secret that stays the same for these identities while this server runs.
+    pub fn secret_for(&self, ids: &[Id]) -> String {
+        let names = Vec::from_iter(ids.iter().map(|id| (id.scheme(), id.text())));
+        self.shared.token.token.derive(&format!("{names:?}"))
+    }
+
     /// Checks a token or a proof of it, which has arrived on a socket with this local address.
     pub fn check_token(&self, shown: &str, address: SocketAddr) -> token::Verdict {
         self.shared.token.token.check(shown, address)
