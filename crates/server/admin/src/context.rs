@@ -10,6 +10,7 @@ use proto::Id;
 use server::control::{Entrance, Security, ServerHandle};
 use tls::rustls::pki_types::CertificateDer;
 
+use super::authorization::access::Access;
 use super::authorization::credentials::CertificateError;
 use super::backup::snapshots::BackupSnapshots;
 use super::commands::rate_limiter::RateLimiter;
@@ -21,6 +22,7 @@ use super::http::stream::Streams;
 /// The arguments of a command.
 pub(super) struct CommandRequest<'a> {
     pub(super) server: &'a ServerHandle,
+    pub(super) access: &'a Access,
     pub(super) query: &'a BTreeMap<String, String>,
 }
 

@@ -66,9 +66,13 @@ async fn run_handler(
 ) -> Response {
     let server = admin.server.clone();
     let account = access.memory();
+    let caller = access.clone();
     let work = move || {
         let mut memory = account.empty();
-        match handler(&CommandRequest { server: &server, query: &query }, &mut memory) {
+        match handler(
+            &CommandRequest { server: &server, access: &caller, query: &query },
+            &mut memory,
+        ) {
             Ok(data) => answer(StatusCode::OK, name, data, None),
             Err(error) => {
                 answer(StatusCode::TOO_MANY_REQUESTS, name, Fields::new(), Some(&error.to_string()))

@@ -31,8 +31,11 @@ pub(super) fn environment(request: &CommandRequest<'_>) -> Fields {
 }
 
 pub(super) fn initial_configuration(request: &CommandRequest<'_>) -> Fields {
-    let text = secrets::hide_in_file(&request.server.config().file_text);
-    fields([("initial_configuration", text.into())])
+    let config = request.server.config();
+    // In an ensemble Java tells nobody, and a comment may hold a secret.
+    let is_shown = !config.is_distributed() || request.access.require_administrator().is_ok();
+    let text = if is_shown { secrets::hide_in_file(&config.file_text).into() } else { Json::Null };
+    fields([("initial_configuration", text)])
 }
 
 pub(super) fn system_properties(request: &CommandRequest<'_>) -> Fields {

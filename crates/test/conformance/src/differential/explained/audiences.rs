@@ -346,7 +346,7 @@ const ADMIN_SERVER: &[Entry] = &[
     ),
     (
         "initial_configuration in an ensemble",
-        "Java answers null. Oxkeeper returns the file, as for a standalone server.",
+        "Java answers null. Oxkeeper returns the file to an administrator.",
     ),
     (
         "Session ids also come in hex",
