@@ -19,6 +19,9 @@ pub struct List {
     #[serde(default)]
     pub has_special_quorum: bool,
     pub reconfig_enabled: bool,
+    /// Whether a stored list overrides the one in this server's configuration files.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_outdated_files: bool,
     pub config_version: String,
     pub tick_time: i64,
     pub init_limit: i64,

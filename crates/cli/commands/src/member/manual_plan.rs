@@ -73,6 +73,14 @@ pub(super) fn steps(
              {id} {address}`. If it is lost, replace or remove it first"
         ));
     }
+    // The steps below change the running list, so the files must begin with that one.
+    if list.has_outdated_files {
+        plan.steps.push(format!(
+            "zoo.cfg still has the servers from before the recovery. Keep only the server.N lines of {} \
+             in zoo.cfg {OR_DYNAMIC} on every server. Then delete version-2/oxkeeper.members in each dataDir",
+            join(list.members.iter().map(|member| &member.id))
+        ));
+    }
     match (&joining, leaving) {
         // With a further voter, the survivors could not restart without a loss of the quorum.
         (Some(new), Some(old)) if takes_id(new, old) => {
@@ -101,7 +109,7 @@ pub(super) fn steps(
                 plan.add(new, old);
             }
             if let Some(old) = old {
-                let address = new_address.as_deref().unwrap_or(address);
+                let (first_address, address) = (address, new_address.as_deref().unwrap_or(address));
                 let preferred = setting("oxkeeper.preferredLeaders").unwrap_or_default();
                 if preferred.split(',').any(|id| id.trim().parse() == Ok(old.id)) {
                     plan.steps.push(format!(
@@ -118,6 +126,8 @@ pub(super) fn steps(
                             .to_owned(),
                     );
                 }
+                // Without a login, the user is an administrator only of the server on its own host.
+                plan.hand_over(old, first_address);
                 plan.remove(old, address);
             }
         }
@@ -180,12 +190,10 @@ impl Plan<'_> {
         self.members.push(Member { id: new.id, voter: !new.stays_observer, ..Member::default() });
     }
 
-    fn remove(&mut self, old: &Member, address: &str) {
+    /// A restarted server follows no leader that is missing from its list.
+    fn hand_over(&mut self, old: &Member, address: &str) {
         let id = old.id;
-        let was_smooth = can_spare_one(self.voters(), usize::from(old.voter && !old.is_up()));
-        self.members.retain(|member| member.id != id);
-        // A restarted server follows no leader that is missing from its list.
-        let successor = self.members.iter().find(|member| member.voter).map(|member| member.id);
+        let successor = self.members.iter().find(|it| it.voter && it.id != id).map(|it| it.id);
         if let Some(successor) = successor.filter(|_| old.voter && old.is_up()) {
             let leader =
                 *self.leader.insert(self.leader.filter(|it| *it != id).unwrap_or(successor));
@@ -193,6 +201,12 @@ impl Plan<'_> {
                 "Server {id} must not lead. Run `oxkeeper member transfer-leader {leader} {address}`"
             ));
         }
+    }
+
+    fn remove(&mut self, old: &Member, address: &str) {
+        let id = old.id;
+        let was_smooth = can_spare_one(self.voters(), usize::from(old.voter && !old.is_up()));
+        self.members.retain(|member| member.id != id);
         self.steps.push(format!(
             "Remove the line server.{id} from zoo.cfg {OR_DYNAMIC} on every other server"
         ));

@@ -176,6 +176,7 @@ fn describe(server: &ServerHandle, answers: Answers) -> Survey {
     let list = List {
         server: me,
         reconfig_enabled: config.ensemble.reconfig_enabled,
+        has_outdated_files: config.ensemble.has_outdated_files,
         config_version: Zxid(servers.version).to_string(),
         tick_time: config.tick_time_ms.into(),
         init_limit: config.ensemble.init_limit_ticks.into(),
