@@ -367,7 +367,8 @@ fn between_servers(read: &StaticFile, settings: Settings<'_>) -> Result<Ensemble
 /// The first line of `<dataDir>/myid`, if the file is there.
 fn my_id(path: &Path, data_dir: &Path) -> Result<Option<ServerId>, Error> {
     let file = data_dir.join("myid");
-    if !file.is_file() {
+    let is_refused = matches!(file.try_exists(), Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied);
+    if !file.is_file() && !is_refused {
         return Ok(None);
     }
     let bytes =

@@ -103,10 +103,8 @@ impl TargetArgs {
     /// An empty value comes from a script's unset variable, and must not mean some other ensemble.
     fn refuse_empty_variables(&self) -> Result<(), Failure> {
         for name in ["OXKEEPER_SERVERS", "OXKEEPER_ADMIN", CONTEXT_VARIABLE] {
-            let is_used = name != CONTEXT_VARIABLE || !self.ignores_implied_context;
-            if is_used && env::var(name).is_ok_and(|value| value.trim().is_empty()) {
-                let text = format!("{name} is set but empty; give it a value, or unset it");
-                return Err(Failure::invalid(text));
+            if name != CONTEXT_VARIABLE || !self.ignores_implied_context {
+                refuse_empty_variable(name)?;
             }
         }
         Ok(())
@@ -192,8 +190,22 @@ impl TargetArgs {
                 layers.extend(Contexts::load()?.current()?.map(context));
             }
         }
-        Target::new(&layers, self.session_timeout)?.with_passwords(prompt::password)
+        let target =
+            Target::new(&layers, self.session_timeout)?.with_passwords(prompt::password)?;
+        if target.logins.iter().any(|login| user_without_password(login)) {
+            refuse_empty_variable("OXKEEPER_PASSWORD_FILE")?;
+        }
+        Ok(target)
     }
+}
+
+fn refuse_empty_variable(name: &str) -> Result<(), Failure> {
+    if env::var(name).is_ok_and(|value| value.trim().is_empty()) {
+        return Err(Failure::invalid(format!(
+            "{name} is set but empty; give it a value, or unset it"
+        )));
+    }
+    Ok(())
 }
 
 /// The ports that some settings name. What cannot be parsed is left out: it reaches no server.

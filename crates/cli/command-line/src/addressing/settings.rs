@@ -206,6 +206,10 @@ impl Settings {
             let text = "--auth must be SCHEME:CREDENTIALS, such as digest:user:password";
             return Err(Failure::invalid(text));
         }
+        // An empty password comes from a script's unset variable, and would protect nothing.
+        if logins.iter().any(|auth| auth.strip_suffix(':').is_some_and(user_without_password)) {
+            return Err(Failure::invalid("the password in --auth or OXKEEPER_AUTH is empty"));
+        }
         let Some(file) = &self.password_file else { return Ok(logins) };
         let Some(user) = logins.iter_mut().find(|auth| user_without_password(auth)) else {
             return Err(Failure::invalid(

@@ -254,7 +254,9 @@ fn examine(args: &Args) -> io::Result<u8> {
     if let Some(path) = &args.bundle {
         let events = timeline::text(login, &evidence.servers, args.output());
         bundle::write(path, &evidence, &report, &events)?;
-        eprintln!("{} is written; review it before you share it", path.display());
+        // The bundle is written, also if nobody reads this.
+        let _ =
+            writeln!(io::stderr(), "{} is written; review it before you share it", path.display());
     }
     let has_failed = args.fix && !repair(&mut report, args.yes);
     Ok(report.exit_code().max(has_failed.into()))
