@@ -22,17 +22,24 @@ impl Recovery<'_> {
         let dir = self.dirs.snap_dir();
         let mut skipped = Vec::new();
         let mut candidates = 0;
+        let mut unreadable = None;
         for file in names::snapshots(&**self.vfs, &dir)?.into_iter().rev() {
             if candidates == CANDIDATES_MAX {
                 break;
             }
-            let reason = match self.try_snapshot(&file, &mut candidates)? {
-                Ok(()) => return Ok((Some(file.zxid), skipped)),
-                Err(reason) => reason,
+            let reason = match self.try_snapshot(&file, &mut candidates) {
+                Ok(Ok(())) => return Ok((Some(file.zxid), skipped)),
+                Ok(Err(reason)) => reason,
+                Err(RecoveryError::Storage(error)) => unreadable.insert(error).to_string(),
+                Err(error) => return Err(error),
             };
             let note = Note::SkippedSnapshot { path: file.path.clone(), reason: reason.clone() };
             self.notes.push(note);
             skipped.push(Skipped { file, reason });
+        }
+        // The files may be whole, and only have the wrong owner.
+        if let Some(error) = unreadable {
+            return Err(error.into());
         }
         // A truncated snapshot.0 is from an interrupted first start and holds no data.
         match skipped.into_iter().find(|skipped| candidates > 0 || skipped.file.zxid.0 > 0) {

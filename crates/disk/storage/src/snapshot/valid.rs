@@ -10,7 +10,8 @@ use crate::{Error, Result};
 /// A header and a "/" are at least this long.
 const PLAIN_MIN_BYTES: u64 = 10;
 
-/// The snapshots in `dir` that pass [`is_valid_snapshot`], oldest first.
+/// The snapshots in `dir` that pass [`is_valid_snapshot`], oldest first. One that cannot be read is left
+/// out, as in Java. That is an error only if no other is left.
 pub fn valid_snapshots(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<NamedFile>> {
     let mut valid = names::snapshots(vfs, dir)?;
     let mut failure = None;
@@ -22,8 +23,8 @@ pub fn valid_snapshots(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<NamedFile>> {
         }
     });
     match failure {
-        Some(error) => Err(error),
-        None => Ok(valid),
+        Some(error) if valid.is_empty() => Err(error),
+        _ => Ok(valid),
     }
 }
 
@@ -52,5 +53,23 @@ fn looks_complete(vfs: &dyn Vfs, path: &Path) -> io::Result<bool> {
             let got = read_full(&*file, &mut end, len - SLASH.len() as u64)?;
             Ok(got == end.len() && end == *SLASH)
         }
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::net::UnixListener;
+
+    use super::*;
+    use crate::vfs::OsVfs;
+
+    #[test]
+    fn an_unreadable_snapshot_fails_the_list_only_if_no_other_is_left() {
+        let dir = tempfile::tempdir().unwrap();
+        // Not even root can open a socket as a file.
+        UnixListener::bind(dir.path().join("snapshot.1")).unwrap();
+        assert!(valid_snapshots(&OsVfs, dir.path()).is_err());
+        std::fs::write(dir.path().join("snapshot.2"), [&[0; 10][..], SLASH].concat()).unwrap();
+        assert_eq!(valid_snapshots(&OsVfs, dir.path()).unwrap().len(), 1);
     }
 }

@@ -80,6 +80,10 @@ pub trait Vfs: Send + Sync + fmt::Debug {
     }
     /// Creates a directory and its parents, durably.
     fn create_dir_all(&self, dir: &Path) -> io::Result<()>;
+    /// Gives `path` the permissions of `model`, where files have any.
+    fn copy_permissions(&self, _model: &Path, _path: &Path) -> io::Result<()> {
+        Ok(())
+    }
     /// Gives a file another name, replacing what was there. Between two directories of one file
     /// system it is one step as well; the new one is to be synced first, or a crash may leave
     /// the file in neither.

@@ -108,6 +108,10 @@ impl DynamicConfigFiles {
         let path = self.beside(suffix);
         let tmp = self.beside(&format!("{suffix}.tmp"));
         let mut file = self.vfs.open(&tmp, OpenMode::Create)?;
+        // The main file and its backup may hold passwords. Some file systems have no permissions to set.
+        if matches!(suffix, "" | ".bak") {
+            let _ = self.vfs.copy_permissions(&self.main, &tmp);
+        }
         file.write_all_at(text, 0)?;
         file.sync_data()?;
         drop(file);

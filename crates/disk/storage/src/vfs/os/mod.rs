@@ -90,6 +90,10 @@ impl Vfs for OsVfs {
         self.sync_dir(if parent.as_os_str().is_empty() { Path::new(".") } else { parent })
     }
 
+    fn copy_permissions(&self, model: &Path, path: &Path) -> io::Result<()> {
+        fs::set_permissions(path, fs::metadata(model)?.permissions())
+    }
+
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         fs::rename(from, to)
     }
