@@ -16,10 +16,19 @@ const HASHES_MAX: usize = 1 << 17;
 /// whereas a snapshot costs the learner its clients and its history.
 const REPLAY_MIN_BYTES: u64 = 4 << 20;
 
+/// A replay is wasteful above this, plus [`WASTE_FACTOR`] times the size of the tree.
+const WASTE_MIN_BYTES: u64 = 32 << 20;
+const WASTE_FACTOR: u64 = 4;
+
+fn is_wasteful(log_bytes: u64, tree_bytes: u64) -> bool {
+    log_bytes > WASTE_MIN_BYTES + WASTE_FACTOR * tree_bytes
+}
+
 /// How much of an old log is replayed for others rather than a snapshot sent to them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplayLimits {
-    /// This many entries are always replayed, as Java keeps them in memory (`commitLogCount`).
+    /// This many entries are replayed unless that is wasteful, as Java keeps them in memory
+    /// (`commitLogCount`).
     pub always: u64,
     /// Further entries are replayed as long as they take less than this many thousandths of the
     /// snapshot's size (`zookeeper.snapshotSizeFactor`), or 4 MiB; `None` for no more.
@@ -228,6 +237,11 @@ impl Timeline {
         runs.map(|run| run.last.min(upto)).collect()
     }
 
+    /// Whether a new snapshot of `tree_bytes` would be much smaller than the entries after `after`.
+    pub fn is_replay_wasteful(&self, after: Zxid, tree_bytes: u64) -> bool {
+        is_wasteful(self.bytes_between(after.max(self.snapshot), self.last()), tree_bytes)
+    }
+
     /// Where the history ends.
     pub fn last(&self) -> Zxid {
         self.runs.back().map_or(self.snapshot, |run| run.last.max(self.snapshot))
@@ -285,11 +299,11 @@ impl History for Timeline {
         // Entries after the snapshot are sent in any case.
         let extra = upto.min(self.snapshot);
         let count: u64 = self.runs.iter().map(|run| run.count_between(after, extra)).sum();
-        if count <= self.replay_limits.always {
+        let bytes = self.bytes_between(after, extra);
+        if count <= self.replay_limits.always && !is_wasteful(bytes, self.snapshot_bytes) {
             return true;
         }
         self.replay_limits.permille.is_some_and(|permille| {
-            let bytes = self.bytes_between(after, extra);
             let budget = u128::from(self.snapshot_bytes) * u128::from(permille);
             // An empty learner has nothing to keep.
             let is_little_behind = after > Zxid::ZERO && bytes <= REPLAY_MIN_BYTES;

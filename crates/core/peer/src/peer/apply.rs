@@ -325,7 +325,13 @@ impl Peer {
     // Snapshots.
 
     pub(super) fn wants_snapshot(&self) -> bool {
-        self.snapshots.has_ended() || (self.snapshots.is_due() && self.is_tree_decided())
+        self.snapshots.has_ended() || (self.snapshots.is_due() && self.may_snapshot(self.applied))
+    }
+
+    /// Whether a tree that ends at `applied` holds only what is committed. A leader may need a snapshot
+    /// before it serves, for the very learner that would complete its quorum.
+    fn may_snapshot(&self, applied: Zxid) -> bool {
+        self.is_tree_decided() || (self.is_leading() && applied <= self.committed_upto())
     }
 
     /// Ends the snapshot that the driver has finished, and begins the next one if it is due.
@@ -333,7 +339,9 @@ impl Peer {
         if self.snapshots.has_ended() {
             self.snapshots.finish(tree);
         }
-        if self.snapshots.is_due() && self.is_tree_decided() {
+        // `wants_snapshot` must not go on asking for a snapshot that this refuses.
+        self.applied = tree.last_processed();
+        if self.snapshots.is_due() && self.may_snapshot(self.applied) {
             self.snapshots.start(tree, &self.sessions);
         }
     }

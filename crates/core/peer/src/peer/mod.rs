@@ -13,6 +13,7 @@
 mod apply;
 mod clients;
 mod leader_change;
+mod long_replays;
 mod out_of_contact;
 mod own_requests;
 mod requests;
@@ -434,7 +435,8 @@ impl Peer {
             // The driver may send the remaining inputs to a standalone server too.
             _ if self.ensemble.is_none() => {}
             Input::SnapshotWritten { zxid, bytes, digest } => {
-                self.ensemble_mut().history.snapshot_written(zxid, bytes, digest)
+                self.ensemble_mut().history.snapshot_written(zxid, bytes, digest);
+                self.restart_long_replays();
             }
             Input::Reconfigure(request) => self.reconfigure(*request, tree),
             Input::Member(input) => self.handle_member_input(input, tree),

@@ -43,6 +43,7 @@ impl Peer {
                 }
                 self.forget_learner(*learner);
             }
+            member::Input::Leader(leader::Input::TransferProgress(_)) => self.review_replays(),
             member::Input::Learner(learner::Input::SnapshotReceived { digest }) => {
                 self.ensemble_mut().history.snapshot_received(*digest);
             }
@@ -98,7 +99,7 @@ impl Peer {
     }
 
     /// Drops the held requests of a learner that has disconnected, if this server leads.
-    fn forget_learner(&mut self, learner: LearnerId) {
+    pub(super) fn forget_learner(&mut self, learner: LearnerId) {
         if let Role::Leading(leading) = &mut self.ensemble_mut().role {
             leading.forget_learner(learner);
         }
@@ -175,6 +176,7 @@ impl Peer {
         match output {
             Out::ToLearner(learner, item) => {
                 if let Some(item) = self.ensemble().history.with_real_entries(item) {
+                    self.note_replay(learner, &item, tree);
                     self.emit(Output::ToLearner(learner, item));
                 }
             }

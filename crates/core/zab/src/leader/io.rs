@@ -26,6 +26,8 @@ pub enum Input {
     TransferProgress(LearnerId),
     /// All of an [`Item::Entries`] was sent to a learner.
     EntriesSent(LearnerId),
+    /// Whether this server's disk has stopped delivering the history that a learner is to be sent.
+    HistoryHangs(bool),
     /// A disk command has completed.
     Durable(Durable),
     /// A transaction that was made for [`super::Leader::next_zxid`].
@@ -180,6 +182,9 @@ pub enum Closed {
         /// The proposal.
         proposal: Zxid,
     },
+    /// The learner gains by starting again.
+    #[error("a new snapshot is much smaller than the log that it is being sent")]
+    ShorterHistory,
     /// The learner is silent.
     #[error("no packet from it within syncLimit")]
     Timeout,

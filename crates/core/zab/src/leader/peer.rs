@@ -97,11 +97,6 @@ impl Peer {
         self.detector.is_some_and(|detector| detector.is_silent())
     }
 
-    /// Whether the learner has answered LEADERINFO.
-    pub(super) fn has_promised(&self) -> bool {
-        !matches!(self.stage, Stage::New | Stage::Introduced | Stage::SentLeaderInfo)
-    }
-
     /// Whether the learner gets what is proposed and committed from now on.
     pub(super) fn is_in_broadcast(&self) -> bool {
         self.stage == Stage::Serving || (self.is_joining() && !self.backlog.is_held())

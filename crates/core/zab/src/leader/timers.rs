@@ -42,8 +42,8 @@ impl Leader {
             detector.interval_ended(interval_ms);
         }
         // An ACKEPOCH counts only while its sender runs: it may restart without its disk.
-        let awaits_quorum = |peer: &Peer| matches!(peer.stage, Stage::Promised { .. });
-        for learner in self.learners(|peer| awaits_quorum(peer) && peer.is_silent()) {
+        let has_promised = |peer: &Peer| matches!(peer.stage, Stage::Promised { .. });
+        for learner in self.learners(|peer| has_promised(peer) && peer.is_silent()) {
             self.close(learner, Closed::HeartbeatTimeout);
         }
         self.yield_to_passed_over(now_ms);
@@ -136,10 +136,15 @@ impl Leader {
 
     /// A proposal that the local disk has not written within syncLimit, if it is committed or the
     /// followers are a quorum by themselves. The ensemble is better off with another leader then.
-    /// A follower counts once it has promised the epoch: its history may wait for this very disk.
+    /// A follower that has not joined may be at fault itself, unless this disk keeps it waiting.
     fn overdue_on_own_disk(&self, now_ms: i64) -> Option<Zxid> {
         let overdue = self.own_unacked.overdue(now_ms, self.limits.sync_ms());
-        let can_succeed = |peer: &&Peer| peer.has_promised() && self.is_alive(now_ms, peer);
+        let can_succeed = |peer: &&Peer| match peer.stage {
+            _ if !self.is_alive(now_ms, peer) => false,
+            Stage::Synchronized | Stage::Serving => true,
+            Stage::Synchronizing { .. } => self.history_hangs,
+            _ => false,
+        };
         let follows = |server| {
             self.peers.values().filter(can_succeed).any(|peer| peer.counted_as() == Some(server))
         };

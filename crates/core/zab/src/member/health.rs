@@ -36,8 +36,8 @@ pub(super) struct HealthMonitor {
     shared_pauses_until_ms: i64,
     /// The leader for which this server waits in vain, or did until its last role ended.
     waits_for: Option<ServerId>,
-    /// While this server is [unproven](Health::is_unproven): the leader that it last tried to join, or
-    /// its own id if it last tried to lead.
+    /// The leader that this server has tried to join since it was last served, or its own id if it last
+    /// tried to lead.
     unproven_under: Option<ServerId>,
     /// The last established leader of this server, which may be the server itself.
     last_leader: Option<ServerId>,
@@ -107,7 +107,7 @@ impl Member {
 
     /// See [`Health::is_unproven`].
     pub fn is_unproven(&self) -> bool {
-        self.health.unproven_under.is_some()
+        self.health.unproven_under.is_some() || self.health.last_leader.is_none()
     }
 
     /// Whether this server's process stands still for over a third of the time.
@@ -188,9 +188,10 @@ impl Member {
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
         let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
-        // A server that serves risks no election that may fail. A leader whose disk keeps a follower from
-        // joining sees that itself, and ends its role after `syncLimit`.
-        let needs_proof = self.serves();
+        // A server that serves risks no election that may fail. Only a leader can know that a voter fails
+        // to join because of the leader's disk.
+        let needs_proof =
+            self.serves() && !self.leader().is_some_and(|leader| leader.history_hangs);
         rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, needs_proof)
     }
 
@@ -267,6 +268,7 @@ impl Member {
                 let is_late = now_ms - self.role_began_ms >= self.settings.limits.patience_ms();
                 leader.out_of_contact_since_ms().is_some()
                     || (is_late && !leader.was_established())
+                    || leader.history_hangs
                     || self.is_starved()
             }
             Role::Learning { .. } => self.health.waits_for.is_some(),

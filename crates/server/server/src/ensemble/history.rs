@@ -13,7 +13,9 @@ use quorum_net::{HistorySink, HistorySource};
 use storage::EntriesError;
 use storage::snapshot::TransferError;
 use tracing::{error, warn};
+use zab::{leader, member};
 
+use super::read_watch::{ReadWatch, Watched};
 use crate::pipeline::{CoreHandle, DurableZxid, LogMessage};
 
 /// Reads history for learners and stores the leader's snapshot.
@@ -31,10 +33,13 @@ impl HistorySource for History {
         ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String> {
-        self.durable
-            .wait_for(ends.last().copied().unwrap_or(after))
-            .map_err(|timeout| timeout.to_string())?;
-        self.files.entries(after, ends, each).map_err(|error| {
+        let sent = self.watched(|watch| {
+            self.durable.wait_for(ends.last().copied().unwrap_or(after)).map(|()| {
+                let mut each = |zxid, record: &[u8]| watch.writing(|| each(zxid, record));
+                self.files.entries(after, ends, &mut each)
+            })
+        });
+        sent.map_err(|timeout| timeout.to_string())?.map_err(|error| {
             if let EntriesError::BeginningMissing { .. } = error {
                 self.forget_purged();
             }
@@ -46,7 +51,8 @@ impl HistorySource for History {
     }
 
     fn snapshot(&self, zxid: Zxid, out: &mut dyn Write) -> Result<(), String> {
-        self.files.send_snapshot(zxid, out).map_err(|error| {
+        let sent = self.watched(|watch| self.files.send_snapshot(zxid, &mut Watched(watch, out)));
+        sent.map_err(|error| {
             if let TransferError::Storage(error) = &error {
                 self.unreadable(Input::SnapshotUnreadable { zxid }, error);
             }
@@ -56,11 +62,19 @@ impl HistorySource for History {
 }
 
 impl History {
+    /// Runs a transfer, and tells the leader while the disk holds it up.
+    fn watched<T>(&self, transfer: impl FnOnce(&ReadWatch) -> T) -> T {
+        let report = |hangs| {
+            self.core.post(Input::Member(member::Input::Leader(leader::Input::HistoryHangs(hangs))))
+        };
+        ReadWatch::run(report, transfer)
+    }
+
     /// Reports unreadable history. The learner reconnects and is synchronized another way.
     fn unreadable(&self, what: Input, why: &dyn Display) {
         warn!(
             "Cannot read this server's history to synchronize a learner: {why}. A newer snapshot \
-             is sent instead while there is a quorum; check the files with `oxkeeper doctor`"
+             is sent instead; check the files with `oxkeeper doctor`"
         );
         self.core.post(what);
     }

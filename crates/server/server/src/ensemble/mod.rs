@@ -19,6 +19,7 @@ mod learner_names;
 mod links;
 mod oracle;
 mod pauses;
+mod read_watch;
 mod sasl;
 mod tls;
 mod topology;

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use storage::vfs::OsVfs;
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
@@ -124,6 +125,33 @@ fn all_files_of_the_leader_are_gone() {
     let away = Away::begin(&by_log());
     away.logs().iter().chain(&away.snapshots()).for_each(remove);
     away.end();
+}
+
+#[test]
+fn a_leader_without_its_logs_takes_a_snapshot_for_the_server_that_completes_its_quorum() {
+    let mut away = Away::begin(&by_log());
+    let leader = away.leader();
+    away.logs().iter().rev().skip(1).for_each(remove);
+    away.ensemble.kill(if leader == 2 { 3 } else { 2 });
+    away.ensemble.wait_until("the quorum is lost", |all| all.mode(leader).is_none()).unwrap();
+    away.end();
+}
+
+#[test]
+fn a_slow_replay_of_a_long_log_gives_way_to_a_new_snapshot() {
+    let mut away = Away::begin(&EnsembleOptions::voters([Ox; 3]).with_disks());
+    let leader = away.leader();
+    let mut client = away.ensemble.client(leader).unwrap();
+    for _ in 0..100 {
+        client.set_data("/n0", &vec![b'x'; 500_000], -1).unwrap();
+    }
+    away.ensemble.slow_disk(leader, Duration::from_millis(100)).unwrap();
+    away.ensemble.start(LATE).unwrap();
+    let restarts = |all: &Ensemble| all.output(leader).contains("a new snapshot is much smaller");
+    away.ensemble.wait_until("the follower starts again", restarts).unwrap();
+    away.ensemble.heal_disk(leader).unwrap();
+    away.check_tree();
+    assert!(away.ensemble.output(LATE).contains("Caught up by the leader's snapshot"));
 }
 
 /// The logs that are left look whole: the first transaction of an epoch may follow any other.

@@ -58,8 +58,7 @@ fn a_leader_whose_quorum_port_is_blocked_is_not_elected_again() {
 
 #[test]
 fn a_leader_whose_disk_hangs_gives_way_when_a_follower_returns() {
-    // Only the leader can tell why a follower fails to join, and its disk is overdue after `syncLimit`.
-    let mut ensemble = without_timeouts(3).config("syncLimit", 5).with_disks().start().unwrap();
+    let mut ensemble = without_timeouts(3).with_disks().start().unwrap();
     ensemble.wait_until_all_serve().unwrap();
     let hung = ensemble.wait_for_leader().unwrap();
     let returning = hung % 3 + 1;

@@ -61,6 +61,10 @@ impl Server {
         }
     }
 
+    pub fn waits_for_history(&self) -> bool {
+        !self.unsent.is_empty()
+    }
+
     pub fn handle(&mut self, now_ms: i64, input: Input, network: &mut Network) {
         self.member.handle(now_ms, input, &self.timeline);
         while let Some(output) = self.member.poll_output() {

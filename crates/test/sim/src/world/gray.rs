@@ -70,6 +70,9 @@ impl World {
                 }
             }
         }
+        if gray == Gray::HungDisk {
+            self.report_hanging_history(id, false);
+        }
         self.release_held(id);
     }
 

@@ -113,6 +113,14 @@ impl World {
         {
             self.send_item(id, link, item);
         }
+        if !can_read && self.network.links.get(&link).is_some_and(|open| !open.held.is_empty()) {
+            self.report_hanging_history(id, true);
+        }
+    }
+
+    pub(super) fn report_hanging_history(&mut self, id: ServerId, hangs: bool) {
+        let input = member::Input::Leader(leader::Input::HistoryHangs(hangs));
+        self.feed_later(0, id, Input::Member(input));
     }
 
     fn send_item(&mut self, id: ServerId, link: u64, item: Item) {

@@ -1,0 +1,89 @@
+//! Notices that the disk has stopped delivering the history that a learner is being sent.
+//!
+//! A transfer that stands still waits either for the disk or for the learner's link. Only the first
+//! shows that another leader would do better.
+
+use std::io::{self, Write};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::Duration;
+
+/// A disk that delivers nothing for this long hangs.
+const HANG: Duration = Duration::from_secs(1);
+
+/// Counts how often a transfer has begun or ended a write to its learner. It is odd during a write.
+#[derive(Default)]
+pub(super) struct ReadWatch(AtomicU64);
+
+impl ReadWatch {
+    /// Runs a transfer, which passes each write through [`ReadWatch::writing`]. `report` gets `true` for
+    /// each second in which the disk hangs, and `false` afterwards.
+    pub(super) fn run<T>(report: impl Fn(bool) + Sync, transfer: impl FnOnce(&Self) -> T) -> T {
+        let watch = ReadWatch::default();
+        let (running, ended) = mpsc::channel::<()>();
+        thread::scope(|scope| {
+            let (watch, report) = (&watch, &report);
+            let observe = move || {
+                let (mut before, mut hangs) = (0, false);
+                loop {
+                    let is_running = ended.recv_timeout(HANG) == Err(RecvTimeoutError::Timeout);
+                    let steps = watch.0.load(Relaxed);
+                    let hung = hangs;
+                    hangs = is_running && steps == before && steps.is_multiple_of(2);
+                    before = steps;
+                    if hangs || hung {
+                        report(hangs);
+                    }
+                    if !is_running {
+                        return;
+                    }
+                }
+            };
+            // Without a thread the transfer only goes unwatched.
+            let _ = thread::Builder::new().name("read watch".into()).spawn_scoped(scope, observe);
+            let result = transfer(watch);
+            drop(running);
+            result
+        })
+    }
+
+    pub(super) fn writing<T>(&self, write: impl FnOnce() -> T) -> T {
+        self.0.fetch_add(1, Relaxed);
+        let result = write();
+        self.0.fetch_add(1, Relaxed);
+        result
+    }
+}
+
+/// Passes the writes to a learner through a [`ReadWatch`].
+pub(super) struct Watched<'a>(pub(super) &'a ReadWatch, pub(super) &'a mut dyn Write);
+
+impl Write for Watched<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.writing(|| self.1.write(bytes))
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.writing(|| self.1.flush())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_wait_outside_a_write_is_reported() {
+        let (report, reports) = mpsc::channel();
+        ReadWatch::run(
+            |hangs| report.send(hangs).unwrap(),
+            |watch| {
+                assert!(watch.writing(|| reports.recv_timeout(3 * HANG)).is_err());
+                assert_eq!(reports.recv(), Ok(true));
+            },
+        );
+        assert_eq!(reports.try_iter().last(), Some(false));
+    }
+}
