@@ -59,6 +59,10 @@ impl Site {
             if let Some(line) = word_after("Put the line ") {
                 let key = line.split('=').next().unwrap();
                 self.run(&format!("sed -i '/^{key}=/d' {files}; sed -i '$a{line}' {files}"));
+            } else if let Some(id) = id_after("Keep only the server.N lines of ") {
+                self.run(&format!("sed -i '/^server\\.[^{id}]/d' {files}"));
+            } else if let Some(file) = word_after("Then delete ") {
+                self.run(&format!("rm -f data*/{file}"));
             } else if let Some(key) = word_after("Remove the line ") {
                 self.run(&format!("sed -i '/^{key}=/d' {files}"));
             } else if let Some(id) = id_after("Start server ") {
@@ -151,6 +155,27 @@ fn the_plan_that_leaves_two_voters_announces_its_pause_and_works() {
     assert!(plan.contains("can pause"), "{plan}");
     site.shows("ox status", &["2 of 2 voters"]);
     site.shows("ox member remove 2 || true", &["standaloneEnabled=false"]);
+}
+
+#[test]
+fn the_plan_after_a_recovery_works_word_for_word() {
+    let Some(mut site) = start("") else { return };
+    site.run("ox create /kept; ox member wait-healthy --for 1s");
+    site.servers.iter_mut().for_each(|server| server.stop());
+    site.run("ip netns exec zk1 ./oxkeeper member recover zoo1.cfg --yes");
+    site.servers[0] = site.launch(1);
+    eventually(|| site.try_run("ox status | grep '1 of 1'").is_ok());
+    site.follow_plan("add 'server.5=zk5:2888:3888;2181'");
+    site.shows("ox status; on 5 ls /", &["2 of 2 voters", "kept"]);
+}
+
+#[test]
+fn the_backup_of_the_main_file_has_its_permissions() {
+    let Some(mut site) = start("") else { return };
+    site.run("echo >> zoo1.cfg; echo reconfigEnabled=true >> zoo1.cfg; chmod 640 zoo1.cfg");
+    site.restart(1);
+    eventually(|| site.try_run("test -e zoo1.cfg.bak").is_ok());
+    assert_eq!(site.run("stat -c %a zoo1.cfg zoo1.cfg.bak | uniq").trim(), "640");
 }
 
 #[test]

@@ -128,6 +128,12 @@ fn an_empty_variable_is_refused_and_apaches_shell_ignores_contexts() {
         fails(&host, &format!("{name}=' ' ox cli delete /app"), "is set but empty");
         run(&host, "", &format!("{name}= ox stat /app --servers localhost:3181"));
     }
+    fails(&host, "OXKEEPER_PASSWORD_FILE= ox rm /app --auth digest:deploy", "is set but empty");
+    fails(
+        &host,
+        "ox rm /app --auth digest:deploy:",
+        "password in --auth or OXKEEPER_AUTH is empty",
+    );
     let shell = "ox org.apache.zookeeper.ZooKeeperMain";
     run(&host, "", &format!("{shell} --context a stat /app"));
     for variable in ["", "OXKEEPER_CONTEXT=a"] {

@@ -68,6 +68,7 @@ impl Ensemble {
 #[test]
 fn each_member_reports_its_role() {
     let ensemble = Ensemble::start("");
+    assert_eq!(ensemble.ask(1, "icfg").get("initial_configuration"), Some(&Value::Null));
     let leader = ensemble.ask(3, "leader")["leader_id"].as_u64().unwrap() as usize;
     assert!(leader == 1 || leader == 2);
     let follower = 3 - leader;

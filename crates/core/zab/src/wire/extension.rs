@@ -146,9 +146,8 @@ pub struct Health {
     pub has_pauses: bool,
     /// Whether the sender has an established leader, or is one.
     pub serves: bool,
-    /// True from the start of an attempt to join or to lead until the sender serves. Meanwhile a failure
-    /// may be its own fault, such as a firewall, a wrong password or a full disk. False before its first
-    /// attempt.
+    /// Whether it has not served since it started, or since it last tried to join a leader or to lead.
+    /// Its failure may then be its own fault, such as a firewall, a wrong password or a full disk.
     pub is_unproven: bool,
 }
 

@@ -151,7 +151,7 @@ fn a_slow_replay_of_a_long_log_gives_way_to_a_new_snapshot() {
     away.ensemble.wait_until("the follower starts again", restarts).unwrap();
     away.ensemble.heal_disk(leader).unwrap();
     away.check_tree();
-    assert!(away.ensemble.output(LATE).contains("Caught up by the leader's snapshot"));
+    assert!(away.ensemble.output(LATE).contains("received the leader's snapshot"));
 }
 
 /// The logs that are left look whole: the first transaction of an epoch may follow any other.
