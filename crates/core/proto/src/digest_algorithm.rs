@@ -31,6 +31,15 @@ pub enum DigestAlgorithm {
 }
 
 impl DigestAlgorithm {
+    /// Every algorithm.
+    pub const ALL: [DigestAlgorithm; 12] = {
+        use DigestAlgorithm::*;
+        [
+            Md5, Sha1, Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256, Sha3_224, Sha3_256,
+            Sha3_384, Sha3_512,
+        ]
+    };
+
     /// The algorithm with this name of Java's `MessageDigest`, in any case.
     pub fn from_name(name: &str) -> Option<Self> {
         match name.to_ascii_uppercase().as_str() {

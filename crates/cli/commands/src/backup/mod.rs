@@ -40,8 +40,19 @@ struct WriteArgs {
 }
 
 impl WriteArgs {
-    fn options(&self, secret: String) -> WriteOptions {
+    fn options(&self) -> Result<WriteOptions, command_line::Failure> {
+        let new = secret::new()?;
+        let kept = secret::keep_first(&new);
+        let (is_secret_kept, secret) = (kept.is_some(), kept.unwrap_or(new));
         let WriteArgs { dry_run, overwrite, prune, max_sequence_steps, partial, .. } = *self;
-        WriteOptions { dry_run, overwrite, prune, max_sequence_steps, partial, secret }
+        Ok(WriteOptions {
+            dry_run,
+            overwrite,
+            prune,
+            max_sequence_steps,
+            partial,
+            secret,
+            is_secret_kept,
+        })
     }
 }

@@ -7,15 +7,14 @@
 use std::net::Ipv4Addr;
 
 use client::{Client, Error, ErrorCode};
-use ops::subtree::{Unguarded, gained_permissions, is_login, replace_acl};
+use ops::subtree::{Unguarded, gained_permissions, replace_acl};
 use peer::auth::digest_id;
 use proto::{Acl, AclList, DigestAlgorithm, Id, Stat, perms};
 
 /// The digest user whose password is [`super::WriteOptions::secret`].
 const USER: &str = "oxkeeper-restore";
-/// A client cannot ask for the servers' `digestAlg`. These are the values that Apache documents.
-const ALGORITHMS: [DigestAlgorithm; 3] =
-    [DigestAlgorithm::Sha1, DigestAlgorithm::Sha256, DigestAlgorithm::Sha3_256];
+/// More than [`temporary`] adds to a request.
+pub(super) const ADDED_BYTES: usize = 1536;
 
 fn mark(aversion: i32) -> Acl {
     let address = Ipv4Addr::from_bits(aversion.cast_unsigned());
@@ -31,13 +30,18 @@ pub(super) async fn log_in(client: &Client, secret: &str) -> Result<Vec<Id>, Err
         Err(error) if error.code() == ErrorCode::Unimplemented => Vec::new(),
         ids => ids?,
     };
-    let is_public = |id: &Id| matches!(id.scheme(), "sasl" | "x509");
-    if ids.iter().any(is_public) && ids.iter().filter(|id| is_login(id)).all(is_public) {
+    let has = |is_wanted: fn(&Id) -> bool| ids.iter().any(is_wanted);
+    // A server that lists no identities does not know the request.
+    let has_password = ids.is_empty() || has(|id| id.scheme() == "digest" && id.text() != USER);
+    let login = format!("{USER}:{secret}");
+    if has_password || !has(|id| matches!(id.scheme(), "sasl" | "x509")) {
+        client.add_auth("digest", login.as_bytes()).await?;
+    }
+    if !has_password {
         return Ok(vec![Id::new("auth", "")]);
     }
-    let login = format!("{USER}:{secret}");
-    client.add_auth("digest", login.as_bytes()).await?;
-    Ok(ALGORITHMS.map(|algorithm| Id::new("digest", &digest_id(algorithm, &login))).into())
+    // `auth` would name that password too, and a client cannot ask for the servers' `digestAlg`.
+    Ok(DigestAlgorithm::ALL.map(|it| Id::new("digest", &digest_id(it, &login))).into())
 }
 
 /// The error of [`replace`] if it has closed a node.

@@ -100,7 +100,7 @@ fn request_bytes(node: &Node) -> usize {
 
 /// A `setData` can store a little more than fits into a create request.
 fn is_oversized(node: &Node) -> bool {
-    request_bytes(node) > Limits::DEFAULT_MAX_BUFFER_BYTES - 1024
+    request_bytes(node) > Limits::DEFAULT_MAX_BUFFER_BYTES - 1024 - acl::ADDED_BYTES
 }
 
 struct Writer<'a> {
@@ -217,7 +217,8 @@ impl<'a> Writer<'a> {
         let mut batch_bytes = 0;
         for (index, node, _) in self.plan.nodes().filter(|(_, _, action)| *action == Action::Create)
         {
-            let bytes = request_bytes(node);
+            let added = if has_temporary_acl(self.plan, index) { acl::ADDED_BYTES } else { 0 };
+            let bytes = request_bytes(node) + added;
             if batch_bytes + bytes > batch_bytes_max && !batch.is_empty() {
                 self.pipeline.send(self.client.multi(&batch), batch_bytes, &[]).await?;
                 batch = Vec::new();
@@ -423,6 +424,7 @@ mod tests {
         max_sequence_steps: None,
         partial: false,
         secret: String::new(),
+        is_secret_kept: true,
     };
 
     fn subtree_of(node: Node) -> Subtree {
@@ -556,6 +558,9 @@ mod tests {
             assert_eq!(connect().await.get(path).await.unwrap_err().code(), ErrorCode::NoAuth);
             let shown = owner.acl(path).await.unwrap().0;
             assert!(shown.entries().iter().all(|entry| !entry.id.text().starts_with("operator")));
+            let forgetful = WriteOptions { is_secret_kept: false, ..KEEPING };
+            let plan = Plan::make(connect().await, &subtree, &forgetful, 1, &Silent).await.unwrap();
+            assert!(plan.shortfalls()[0].contains("may be unfinished"));
             for (secret, finishes) in [("another", false), ("secret", true)] {
                 let (client, args) =
                     (connect().await, WriteOptions { secret: secret.to_owned(), ..KEEPING });

@@ -276,7 +276,22 @@ impl<'a> Plan<'a> {
                 "an interrupted run has left a temporary ACL on {path}; finish it with --overwrite"
             )
         });
-        blocked.into_iter().chain(unreadable).chain(counters).chain(unfinished).collect()
+        let shortfalls = blocked.into_iter().chain(unreadable).chain(counters).chain(unfinished);
+        shortfalls.chain(self.unverified_counter()).collect()
+    }
+
+    /// A missing child shows that an earlier run was interrupted, but a counter that is behind does not.
+    fn unverified_counter(&self) -> Option<String> {
+        let (_, node, _) = self.nodes().find(|(_, node, action)| {
+            !self.args.is_secret_kept
+                && *action == Action::Unreadable
+                && node.counter as usize > node.children.len()
+        })?;
+        Some(format!(
+            "{} may be unfinished: these credentials cannot read it, and the secret of an earlier run \
+             cannot be kept. Log in as its owner, and set XDG_STATE_HOME to a writable directory",
+            escape_controls(&node.path)
+        ))
     }
 
     /// A sentence for each counter that is too far behind.

@@ -174,6 +174,9 @@ async fn retry<T>(
             }
             ConnectionLoss => "; the servers may be down, or a node above their jute.maxbuffer",
             ErrorCode::Unimplemented => "; a TTL node needs extendedTypesEnabled=true",
+            ErrorCode::AuthFailed => {
+                "; without the scheme digest on the servers, protected nodes need SASL or a certificate"
+            }
             ErrorCode::QuotaExceeded => "; raise the quota",
             ErrorCode::InvalidAcl => "; the servers lack the provider of its ACL's scheme",
             _ => "",

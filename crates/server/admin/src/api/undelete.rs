@@ -34,7 +34,8 @@ pub(crate) async fn undelete(caller: Caller, Query(query): Query<Parameters>) ->
     // The deletion may have been made through another server a moment ago.
     caller.client.sync("/").await?;
     // A restore may add a login, which must not count for the caller's other requests.
-    let client = sessions::unshared(&caller.access).await?;
+    let client =
+        if query.list { caller.client.clone() } else { sessions::unshared(&caller.access).await? };
     let secret = caller.access.server().secret_for(caller.access.ids());
     on_thread(move || {
         let caller = caller;
