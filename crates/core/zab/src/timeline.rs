@@ -18,7 +18,7 @@ const REPLAY_MIN_BYTES: u64 = 4 << 20;
 
 /// A replay is wasteful above this, plus [`WASTE_FACTOR`] times the size of the tree.
 const WASTE_MIN_BYTES: u64 = 32 << 20;
-const WASTE_FACTOR: u64 = 4;
+const WASTE_FACTOR: u64 = 2;
 
 fn is_wasteful(log_bytes: u64, tree_bytes: u64) -> bool {
     log_bytes > WASTE_MIN_BYTES + WASTE_FACTOR * tree_bytes

@@ -12,4 +12,6 @@ mod learner_stream;
 mod repeated_transactions;
 mod replacing;
 mod torn_and_flipped;
+#[cfg(unix)]
+mod unreadable;
 mod write_and_recover;

@@ -469,7 +469,7 @@ impl Peer {
         led.or(member.learner().map(|(learner, _)| learner.epoch()))
     }
 
-    /// Whether everything in the tree is committed. A member knows that only while it serves.
+    /// Whether this server serves with a quorum, so that everything in the tree is committed.
     fn is_tree_decided(&self) -> bool {
         planted!(SnapshotOfUncommitted => return true);
         self.ensemble.as_ref().is_none_or(|ensemble| ensemble.role.is_serving())

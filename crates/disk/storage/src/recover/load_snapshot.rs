@@ -14,6 +14,8 @@ const CANDIDATES_MAX: usize = 100;
 pub(super) struct Skipped {
     file: NamedFile,
     reason: String,
+    /// Set if it cannot be opened or read. It may be whole, and only have the wrong owner.
+    read_error: Option<Error>,
 }
 
 impl Recovery<'_> {
@@ -22,25 +24,21 @@ impl Recovery<'_> {
         let dir = self.dirs.snap_dir();
         let mut skipped = Vec::new();
         let mut candidates = 0;
-        let mut unreadable = None;
         for file in names::snapshots(&**self.vfs, &dir)?.into_iter().rev() {
             if candidates == CANDIDATES_MAX {
                 break;
             }
-            let reason = match self.try_snapshot(&file, &mut candidates) {
+            let (reason, read_error) = match self.try_snapshot(&file, &mut candidates) {
                 Ok(Ok(())) => return Ok((Some(file.zxid), skipped)),
-                Ok(Err(reason)) => reason,
-                Err(RecoveryError::Storage(error)) => unreadable.insert(error).to_string(),
+                Ok(Err(reason)) => (reason, None),
+                Err(RecoveryError::Storage(error)) => (error.to_string(), Some(error)),
                 Err(error) => return Err(error),
             };
             let note = Note::SkippedSnapshot { path: file.path.clone(), reason: reason.clone() };
             self.notes.push(note);
-            skipped.push(Skipped { file, reason });
+            skipped.push(Skipped { file, reason, read_error });
         }
-        // The files may be whole, and only have the wrong owner.
-        if let Some(error) = unreadable {
-            return Err(error.into());
-        }
+        check_unreadable(&mut skipped, |_| false)?;
         // A truncated snapshot.0 is from an interrupted first start and holds no data.
         match skipped.into_iter().find(|skipped| candidates > 0 || skipped.file.zxid.0 > 0) {
             Some(Skipped { reason, .. }) => Err(RecoveryError::NoSnapshotLoads { dir, reason }),
@@ -90,6 +88,15 @@ impl Recovery<'_> {
         self.sink.end_snapshot(&tail)?;
         Ok(nodes)
     }
+}
+
+/// Fails with the error of a snapshot that cannot be read, unless the logs have replaced it.
+pub(super) fn check_unreadable(
+    skipped: &mut [Skipped],
+    is_replaced: impl Fn(Zxid) -> bool,
+) -> Result<(), Error> {
+    let mut needed = skipped.iter_mut().filter(|skipped| !is_replaced(skipped.file.zxid));
+    needed.find_map(|skipped| skipped.read_error.take()).map_or(Ok(()), Err)
 }
 
 /// What a newer snapshot held must be in the logs.

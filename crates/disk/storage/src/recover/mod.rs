@@ -29,7 +29,7 @@ use proto::Zxid;
 use crate::log::LogChain;
 use crate::vfs::Vfs;
 use crate::{DataDirs, EpochStore, Error, Provenance, State, StateFile, names, set_aside};
-use load_snapshot::check_reach;
+use load_snapshot::{check_reach, check_unreadable};
 
 pub use error::RecoveryError;
 pub(crate) use first_snapshot::write_first_snapshot;
@@ -87,9 +87,17 @@ impl Recovery<'_> {
         self.read_state()?;
         let copies = names::copies(&**self.vfs, self.dirs)?;
         self.notes.extend(copies.into_iter().map(|path| Note::IgnoredCopy { path }));
-        let (loaded, skipped) = self.load_snapshot()?;
+        let (loaded, mut skipped) = self.load_snapshot()?;
         let replayed = match loaded {
-            Some(zxid) => self.replay(Some(zxid))?,
+            Some(zxid) => {
+                let replayed = self.replay(Some(zxid));
+                // Only within one epoch do the zxids prove that the logs lack nothing.
+                check_unreadable(&mut skipped, |newer| {
+                    newer.epoch() == zxid.epoch()
+                        && replayed.as_ref().is_ok_and(|replayed| replayed.last >= newer)
+                })?;
+                replayed?
+            }
             None if !self.has_log_records()? => return self.start_empty(),
             None if self.options.trust_empty => {
                 self.notes.push(Note::TrustedEmpty);

@@ -11,21 +11,21 @@ use crate::{Error, Result};
 const PLAIN_MIN_BYTES: u64 = 10;
 
 /// The snapshots in `dir` that pass [`is_valid_snapshot`], oldest first. One that cannot be read is left
-/// out, as in Java. That is an error only if no other is left.
+/// out if a newer one passes. Otherwise it is an error, because it may be the only copy of its data.
 pub fn valid_snapshots(vfs: &dyn Vfs, dir: &Path) -> Result<Vec<NamedFile>> {
-    let mut valid = names::snapshots(vfs, dir)?;
+    let mut valid = Vec::new();
     let mut failure = None;
-    valid.retain(|file| match is_valid_snapshot(vfs, &file.path) {
-        Ok(is_valid) => is_valid,
-        Err(error) => {
-            failure.get_or_insert(error);
-            false
+    for file in names::snapshots(vfs, dir)? {
+        match is_valid_snapshot(vfs, &file.path) {
+            Ok(true) => {
+                valid.push(file);
+                failure = None;
+            }
+            Ok(false) => {}
+            Err(error) => failure = Some(error),
         }
-    });
-    match failure {
-        Some(error) if valid.is_empty() => Err(error),
-        _ => Ok(valid),
     }
+    failure.map_or(Ok(valid), Err)
 }
 
 /// Whether a snapshot looks complete: its end if it is plain, its start if it is compressed.
@@ -53,23 +53,5 @@ fn looks_complete(vfs: &dyn Vfs, path: &Path) -> io::Result<bool> {
             let got = read_full(&*file, &mut end, len - SLASH.len() as u64)?;
             Ok(got == end.len() && end == *SLASH)
         }
-    }
-}
-
-#[cfg(all(test, unix))]
-mod tests {
-    use std::os::unix::net::UnixListener;
-
-    use super::*;
-    use crate::vfs::OsVfs;
-
-    #[test]
-    fn an_unreadable_snapshot_fails_the_list_only_if_no_other_is_left() {
-        let dir = tempfile::tempdir().unwrap();
-        // Not even root can open a socket as a file.
-        UnixListener::bind(dir.path().join("snapshot.1")).unwrap();
-        assert!(valid_snapshots(&OsVfs, dir.path()).is_err());
-        std::fs::write(dir.path().join("snapshot.2"), [&[0; 10][..], SLASH].concat()).unwrap();
-        assert_eq!(valid_snapshots(&OsVfs, dir.path()).unwrap().len(), 1);
     }
 }

@@ -80,7 +80,7 @@ pub trait Vfs: Send + Sync + fmt::Debug {
     }
     /// Creates a directory and its parents, durably.
     fn create_dir_all(&self, dir: &Path) -> io::Result<()>;
-    /// Gives `path` the permissions of `model`, where files have any.
+    /// Gives `path` the permissions and the group of `model`, where files have any.
     fn copy_permissions(&self, _model: &Path, _path: &Path) -> io::Result<()> {
         Ok(())
     }

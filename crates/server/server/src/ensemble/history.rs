@@ -74,7 +74,7 @@ impl History {
     fn unreadable(&self, what: Input, why: &dyn Display) {
         warn!(
             "Cannot read this server's history to synchronize a learner: {why}. A newer snapshot \
-             is sent instead; check the files with `oxkeeper doctor`"
+             is tried instead; check the files with `oxkeeper doctor`"
         );
         self.core.post(what);
     }

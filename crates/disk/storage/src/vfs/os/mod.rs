@@ -91,7 +91,7 @@ impl Vfs for OsVfs {
     }
 
     fn copy_permissions(&self, model: &Path, path: &Path) -> io::Result<()> {
-        fs::set_permissions(path, fs::metadata(model)?.permissions())
+        system::copy_permissions(model, path)
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {

@@ -62,6 +62,11 @@ pub(super) fn take_over(_: &Path) -> io::Result<()> {
     Err(ErrorKind::Unsupported.into())
 }
 
+/// Access lists are inherited from the directory.
+pub(super) fn copy_permissions(_: &Path, _: &Path) -> io::Result<()> {
+    Ok(())
+}
+
 pub(super) fn sync_data(file: &File) -> io::Result<()> {
     file.sync_data()
 }

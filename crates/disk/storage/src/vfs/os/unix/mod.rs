@@ -9,7 +9,7 @@ mod lock;
 use std::fs::{self, File};
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::os::unix::fs::{FileExt as _, MetadataExt as _, PermissionsExt as _, chown};
 use std::path::Path;
 use std::sync::Once;
 
@@ -62,6 +62,13 @@ pub(super) fn data_ranges(file: &File, offset: u64) -> io::Result<Vec<Range<u64>
 
 pub(super) fn is_writable(dir: &Path) -> bool {
     rustix::fs::access(dir, rustix::fs::Access::WRITE_OK).is_ok()
+}
+
+/// Where the group cannot be copied, its permissions must not pass to another one.
+pub(super) fn copy_permissions(model: &Path, path: &Path) -> io::Result<()> {
+    let model = fs::metadata(model)?;
+    let mask = if chown(path, None, Some(model.gid())).is_ok() { 0o777 } else { 0o707 };
+    fs::set_permissions(path, fs::Permissions::from_mode(model.mode() & mask))
 }
 
 /// Replaces a file of another user, as one start as root leaves it, by an own copy. Java never
