@@ -40,19 +40,8 @@ struct WriteArgs {
 }
 
 impl WriteArgs {
-    fn options(&self) -> Result<WriteOptions, command_line::Failure> {
-        let new = secret::new()?;
-        let kept = secret::keep_first(&new);
-        let (is_secret_kept, secret) = (kept.is_some(), kept.unwrap_or(new));
+    fn options(&self, secret: String) -> WriteOptions {
         let WriteArgs { dry_run, overwrite, prune, max_sequence_steps, partial, .. } = *self;
-        Ok(WriteOptions {
-            dry_run,
-            overwrite,
-            prune,
-            max_sequence_steps,
-            partial,
-            secret,
-            is_secret_kept,
-        })
+        WriteOptions { dry_run, overwrite, prune, max_sequence_steps, partial, secret }
     }
 }

@@ -10,13 +10,16 @@ use command_line::{Failure, state_dir};
 
 const FILE: &str = "restore-secret";
 
-pub(super) fn new() -> Result<String, Failure> {
-    random_secret().map_err(|error| Failure::new(format!("cannot make a secret: {error}")))
+/// The same for each run of this account, so that one can finish what another has begun. Without a
+/// place to keep it, it lasts for this run.
+pub(super) fn of_account() -> Result<String, Failure> {
+    let new =
+        random_secret().map_err(|error| Failure::new(format!("cannot make a secret: {error}")))?;
+    Ok(keep_first(&new).unwrap_or(new))
 }
 
-/// The secret of this account, so that one run can finish what another has begun. The first run stores
-/// `new`. `None` if the account has no place for it.
-pub(super) fn keep_first(new: &str) -> Option<String> {
+/// Stores `new` unless there is a secret already, and returns the stored one.
+fn keep_first(new: &str) -> Option<String> {
     let dir = state_dir()?;
     fs::create_dir_all(&dir).ok()?;
     let path = dir.join(FILE);

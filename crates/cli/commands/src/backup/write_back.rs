@@ -30,7 +30,7 @@ pub(super) fn run(
     origin.text = format!("{} on {servers}.", origin.text.trim_end_matches('.'));
     origin.json["servers"] = servers.as_str().into();
 
-    let options = args.options()?;
+    let options = args.options(super::secret::of_account()?);
     let connect = async || connection.connect().await;
     let plan = Plan::new(&subtree, &options, connect, &Terminal(output))?;
     let report = Report::new(&plan, &origin);

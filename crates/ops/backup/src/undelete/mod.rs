@@ -93,7 +93,6 @@ impl Undelete<'_> {
             max_sequence_steps: None,
             partial: self.partial,
             secret: self.secret.to_owned(),
-            is_secret_kept: true,
         };
         let limits = Restrictions {
             hidden_ancestors,

@@ -424,7 +424,6 @@ mod tests {
         max_sequence_steps: None,
         partial: false,
         secret: String::new(),
-        is_secret_kept: true,
     };
 
     fn subtree_of(node: Node) -> Subtree {
@@ -558,13 +557,11 @@ mod tests {
             assert_eq!(connect().await.get(path).await.unwrap_err().code(), ErrorCode::NoAuth);
             let shown = owner.acl(path).await.unwrap().0;
             assert!(shown.entries().iter().all(|entry| !entry.id.text().starts_with("operator")));
-            let forgetful = WriteOptions { is_secret_kept: false, ..KEEPING };
-            let plan = Plan::make(connect().await, &subtree, &forgetful, 1, &Silent).await.unwrap();
-            assert!(plan.shortfalls()[0].contains("may be unfinished"));
             for (secret, finishes) in [("another", false), ("secret", true)] {
                 let (client, args) =
                     (connect().await, WriteOptions { secret: secret.to_owned(), ..KEEPING });
                 let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+                assert_eq!(plan.shortfalls().is_empty(), finishes, "{path}");
                 apply(&client, &plan, 1, &Silent).await.unwrap();
                 assert_eq!(owner.acl(path).await.unwrap().0 == private, finishes, "{path}");
             }

@@ -41,8 +41,6 @@ pub struct WriteOptions {
     /// Opens the nodes that are not finished yet. Only a run with the same secret can finish them
     /// without their owner's rights. The session keeps that login.
     pub secret: String,
-    /// Whether each run of this caller has the same secret.
-    pub is_secret_kept: bool,
 }
 
 impl WriteOptions {

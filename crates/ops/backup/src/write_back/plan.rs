@@ -280,16 +280,18 @@ impl<'a> Plan<'a> {
         shortfalls.chain(self.unverified_counter()).collect()
     }
 
-    /// A missing child shows that an earlier run was interrupted, but a counter that is behind does not.
+    /// A run that is interrupted after its last create may leave a counter behind, and a run with another
+    /// secret cannot see that.
     fn unverified_counter(&self) -> Option<String> {
+        if self.actions.contains(&Action::Create) {
+            return None;
+        }
         let (_, node, _) = self.nodes().find(|(_, node, action)| {
-            !self.args.is_secret_kept
-                && *action == Action::Unreadable
-                && node.counter as usize > node.children.len()
+            *action == Action::Unreadable && node.counter as usize > node.children.len()
         })?;
         Some(format!(
-            "{} may be unfinished: these credentials cannot read it, and the secret of an earlier run \
-             cannot be kept. Log in as its owner, and set XDG_STATE_HOME to a writable directory",
+            "these credentials cannot read {}, and so cannot tell whether an earlier run has restored \
+             its sequence counter; log in as its owner or as the super user",
             escape_controls(&node.path)
         ))
     }
