@@ -6,6 +6,7 @@
 //! | loads | do not continue it | refused: [`RecoveryError::Gap`] |
 //! | does not load | reach it from an older one | the older one, reported |
 //! | does not load | do not reach it | refused: [`RecoveryError::LogsDoNotReach`] |
+//! | cannot be opened | do not reach it from an older one of its epoch | refused: the error of the read |
 //! | none loads | | refused: [`RecoveryError::NoSnapshotLoads`] |
 //! | there is none | have records | refused unless `snapshot.trust.empty` |
 //! | there is none | none | empty: zxid 0 with `initialize` or `db.autocreate`, else -1 |

@@ -64,11 +64,14 @@ pub(super) fn is_writable(dir: &Path) -> bool {
     rustix::fs::access(dir, rustix::fs::Access::WRITE_OK).is_ok()
 }
 
-/// Where the group cannot be copied, its permissions must not pass to another one.
+/// Where the group cannot be copied, the file's own group gets only what everybody has.
 pub(super) fn copy_permissions(model: &Path, path: &Path) -> io::Result<()> {
     let model = fs::metadata(model)?;
-    let mask = if chown(path, None, Some(model.gid())).is_ok() { 0o777 } else { 0o707 };
-    fs::set_permissions(path, fs::Permissions::from_mode(model.mode() & mask))
+    let mode = match chown(path, None, Some(model.gid())) {
+        Ok(()) => model.mode() & 0o777,
+        Err(_) => (model.mode() & 0o707) | ((model.mode() & 0o007) << 3),
+    };
+    fs::set_permissions(path, fs::Permissions::from_mode(mode))
 }
 
 /// Replaces a file of another user, as one start as root leaves it, by an own copy. Java never
