@@ -151,6 +151,7 @@ schedules! {
     gray_frozen_follower
     gray_healed_links
     gray_hung_leader
+    gray_hung_leader_at_once
     gray_last_choice_votes
     gray_last_follower_dies
     gray_leader_dies_in_sync
@@ -164,6 +165,7 @@ schedules! {
     gray_shut_in_voter
     gray_slow_epochs
     gray_small_mtu
+    gray_stalled_leader_stuck_voter
     gray_starved
     gray_stuck_voter
     gray_two_have_given_way
