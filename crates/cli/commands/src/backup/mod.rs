@@ -40,8 +40,19 @@ struct WriteArgs {
 }
 
 impl WriteArgs {
-    fn options(&self, secret: String) -> WriteOptions {
+    fn options(&self) -> Result<WriteOptions, command_line::Failure> {
+        let stored = secret::stored();
+        let is_secret_new = stored.is_none();
+        let secret = stored.map_or_else(secret::new, Ok)?;
         let WriteArgs { dry_run, overwrite, prune, max_sequence_steps, partial, .. } = *self;
-        WriteOptions { dry_run, overwrite, prune, max_sequence_steps, partial, secret }
+        Ok(WriteOptions {
+            dry_run,
+            overwrite,
+            prune,
+            max_sequence_steps,
+            partial,
+            secret,
+            is_secret_new,
+        })
     }
 }

@@ -93,6 +93,7 @@ impl Undelete<'_> {
             max_sequence_steps: None,
             partial: self.partial,
             secret: self.secret.to_owned(),
+            is_secret_new: false,
         };
         let limits = Restrictions {
             hidden_ancestors,

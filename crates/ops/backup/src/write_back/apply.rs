@@ -424,6 +424,7 @@ mod tests {
         max_sequence_steps: None,
         partial: false,
         secret: String::new(),
+        is_secret_new: true,
     };
 
     fn subtree_of(node: Node) -> Subtree {

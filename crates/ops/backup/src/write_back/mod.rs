@@ -41,6 +41,8 @@ pub struct WriteOptions {
     /// Opens the nodes that are not finished yet. Only a run with the same secret can finish them
     /// without their owner's rights. The session keeps that login.
     pub secret: String,
+    /// No earlier run has had this secret.
+    pub is_secret_new: bool,
 }
 
 impl WriteOptions {

@@ -283,7 +283,7 @@ impl<'a> Plan<'a> {
     /// A run that is interrupted after its last create may leave a counter behind, and a run with another
     /// secret cannot see that.
     fn unverified_counter(&self) -> Option<String> {
-        if self.actions.contains(&Action::Create) {
+        if !self.args.is_secret_new || self.actions.contains(&Action::Create) {
             return None;
         }
         let (_, node, _) = self.nodes().find(|(_, node, action)| {
