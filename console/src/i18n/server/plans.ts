@@ -128,8 +128,8 @@ export const PLANS: Catalog = {
       "/{path} 未重置，但它的 ACL 可能已改变，请检查",
     ],
     [
-      "/{path} was replaced by another client at the last moment, and has lost that client's ACL; it admits only you until you set one",
-      "/{path} 在最后一刻被其他客户端替换，并丢失了该客户端的 ACL；在你设置新的 ACL 之前，只有你能访问它",
+      "/{path} was replaced by another client at the last moment, and has lost that client's ACL; it admits only the logins of this restore until you set one",
+      "/{path} 在最后一刻被其他客户端替换，并丢失了该客户端的 ACL；在你设置新的 ACL 之前，只有本次恢复所用的登录身份能访问它",
     ],
     [
       "/{path} was replaced by another client at the last moment, and has the restored ACL in place of that client's; check it",
