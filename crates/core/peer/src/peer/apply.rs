@@ -329,9 +329,10 @@ impl Peer {
     }
 
     /// Whether a tree that ends at `applied` holds only what is committed. A leader may need a snapshot
-    /// before it serves, for the very learner that would complete its quorum.
+    /// before it serves, for the very learner that would complete its quorum. It takes only one that it
+    /// could have taken while it last served.
     fn may_snapshot(&self, applied: Zxid) -> bool {
-        self.is_tree_decided() || (self.is_leading() && applied <= self.committed_upto())
+        self.is_tree_decided() || (self.is_leading() && self.served_upto == Some(applied))
     }
 
     /// Ends the snapshot that the driver has finished, and begins the next one if it is due.

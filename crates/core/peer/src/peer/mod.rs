@@ -87,6 +87,8 @@ pub struct Peer {
     now: Now,
     /// The tree's last zxid at the time of the last input.
     applied: Zxid,
+    /// Where the tree ended when this server last served with a quorum.
+    served_upto: Option<Zxid>,
 }
 
 /// The parts that only a member of an ensemble has.
@@ -157,6 +159,7 @@ impl Peer {
             notices: Vec::new(),
             now,
             applied: restored.last_zxid,
+            served_upto: None,
             settings,
         }
     }
@@ -206,6 +209,9 @@ impl Peer {
         }
         self.now = now;
         self.applied = tree.last_processed();
+        if self.is_tree_decided() {
+            self.served_upto = Some(self.applied);
+        }
         self.snapshots.set_time(now.monotonic_ms);
         self.update_access_control();
         if let Some(input) = self.hold(input) {
