@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use membership::View;
 use proto::{EventKind, Id, OpCode, ServerId, SessionId, TxnRecord, Zxid};
-use tree::{EndedSnapshot, SnapshotPlan, WatcherId};
+use tree::WatcherId;
 use zab::disk::SnapshotOrigin;
+use zab::history::Snapshot;
 use zab::integrity::{EnsembleId, RepairReason};
 use zab::leader::{self, Item, LearnerId};
 use zab::wire::{FromLearner, Notification};
@@ -120,6 +121,13 @@ pub enum Input {
         /// The zxid of that snapshot.
         zxid: Zxid,
     },
+    /// The disk has stopped delivering the files that a learner is being sent.
+    FilesHang {
+        /// The learner.
+        learner: LearnerId,
+        /// The zxid of the snapshot, or the position before the first entry.
+        from: Zxid,
+    },
     /// [`crate::Peer::poll_timeout`] has passed.
     Timeout,
 }
@@ -208,9 +216,6 @@ pub enum Output {
     /// Write a snapshot from the tree's point-in-time view, then report
     /// [`Input::SnapshotEnded`]. The log starts a new file.
     Snapshot(Snapshot),
-    /// What the tree kept for a snapshot that has ended. Freeing it takes time, so the driver drops
-    /// it off the critical path.
-    SnapshotEnded(EndedSnapshot),
     /// Send a vote; only the newest for each server matters.
     Notify {
         /// The recipient.
@@ -463,15 +468,6 @@ pub enum Notice {
         /// The session it named.
         session: SessionId,
     },
-}
-
-/// What a snapshot holds besides the nodes.
-#[derive(Debug)]
-pub struct Snapshot {
-    /// The tree's part.
-    pub plan: SnapshotPlan,
-    /// The sessions and their timeouts in ms.
-    pub sessions: Vec<(SessionId, i32)>,
 }
 
 /// What goes to the connections of one I/O thread.

@@ -37,7 +37,7 @@ pub use disk::log_batch::LogBatch;
 pub use ensemble::{EnsembleSettings, NotKept, Reconfigure};
 pub use io::{
     CloseReason, ConnId, Connect, Forwarded, Input, IoBatch, IoItem, Notice, Now, Output,
-    RequestBatch, Restored, Snapshot, StorageCommand,
+    RequestBatch, Restored, StorageCommand,
 };
 pub use output::batch_capacity::take_with_capacity;
 pub use output::fan_out::EventCursor;
@@ -51,3 +51,4 @@ pub use sessions::table::{ExpiryBucket, SessionInfo};
 pub use settings::{LocalSessions, Settings};
 pub use write::memory_budget::{OUT_OF_MEMORY, PeerMemory, first_change_bytes};
 pub use write::quota::fits_quota;
+pub use zab::history::Snapshot;

@@ -40,7 +40,7 @@ fn main() {
     report("create", &creates);
 
     list(&bench.tree);
-    reload(&mut bench.tree, count);
+    reload(&bench.tree, count);
 
     let sets = bench.run(count, |n| {
         let path = path(n * 7919 % count);
@@ -81,14 +81,14 @@ fn list(tree: &DataTree) {
 }
 
 /// Walks a snapshot and loads it at the same time.
-fn reload(tree: &mut DataTree, count: usize) {
+fn reload(tree: &DataTree, count: usize) {
     let start = Instant::now();
-    let plan = tree.begin_snapshot().expect("none is running");
+    let plan = tree.begin_snapshot();
     println!("begin_snapshot: {} us", start.elapsed().as_micros());
     let start = Instant::now();
     let mut loader = Loader::new(tree.options(), &plan.acls);
     let mut loading = Duration::ZERO;
-    tree.walk_snapshot(&mut SnapshotCursor::default(), usize::MAX, &mut |node| {
+    tree.walk_snapshot(&plan, &mut SnapshotCursor::default(), usize::MAX, &mut |node| {
         let start = Instant::now();
         let data = node.data.bytes().into();
         loader.node(node.path, data, node.acl_key, node.stat).expect("a tree");
@@ -103,7 +103,6 @@ fn reload(tree: &mut DataTree, count: usize) {
     let loaded = loader.finish(plan.zxid, Some(plan.digest)).expect("a tree");
     println!("finish loading: {} ms", start.elapsed().as_millis());
     assert_eq!(loaded.digest(), tree.digest());
-    drop(tree.end_snapshot());
 }
 
 struct Bench {

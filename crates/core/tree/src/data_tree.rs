@@ -14,7 +14,7 @@ use crate::node::{NONE, Node};
 use crate::owners::{EphemeralCursor, Owners, SweepCursor};
 use crate::paths::Paths;
 use crate::quota::LimitedPaths;
-use crate::snapshot::Snapshot;
+use crate::snapshot::Snapshots;
 use crate::subtree_counts::SubtreeCounts;
 
 /// The nodes that every tree has.
@@ -55,7 +55,7 @@ pub struct DataTree {
     pub(crate) data_size: i64,
     pub(crate) node_heap: NodeHeap,
     pub(crate) last_processed: Zxid,
-    pub(crate) snapshot: Option<Snapshot>,
+    pub(crate) snapshots: Snapshots,
     pub(crate) acls_lost: usize,
     options: Options,
 }
@@ -82,7 +82,7 @@ impl DataTree {
             data_size: 1,
             node_heap: NodeHeap::default(),
             last_processed: Zxid::ZERO,
-            snapshot: None,
+            snapshots: Snapshots::default(),
             acls_lost: 0,
             options,
         };

@@ -44,7 +44,7 @@ pub use owners::{EphemeralCursor, SweepCursor};
 pub use paths::Paths;
 pub use prefetch::prefetched_paths;
 pub use proto::ZxidDigest;
-pub use snapshot::{EndedSnapshot, SnapshotCursor, SnapshotNode, SnapshotPlan};
+pub use snapshot::{SnapshotCursor, SnapshotNode, SnapshotPlan};
 pub use watch::{
     Event, Recipients, WatchListing, WatchMemory, WatchSummary, WatcherId, WatcherSearch, Watches,
 };

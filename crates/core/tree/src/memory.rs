@@ -73,9 +73,9 @@ impl DataTree {
         self.arena.free_slots() * size_of::<Node>()
     }
 
-    /// At most this much is kept for the running snapshot; 0 if there is none.
+    /// At most this much is kept for the running snapshots.
     pub fn snapshot_bytes(&self) -> usize {
-        self.snapshot.as_ref().map_or(0, |snapshot| snapshot.memory_bytes())
+        self.snapshots.memory_bytes()
     }
 
     /// About what creating a node adds to [`DataTree::memory_max_bytes`]. `has_owner` is true for

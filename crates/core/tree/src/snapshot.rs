@@ -1,4 +1,5 @@
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
@@ -14,7 +15,8 @@ const TABLE_SLOTS: u32 = 4096;
 /// Skipping this many slots takes about as long as emitting one node.
 const SKIPPED_PER_NODE: u32 = 32;
 
-/// The parts of a snapshot other than its nodes.
+/// One version of the tree. The tree keeps its nodes until the plan and all its clones are dropped.
+/// That can be slow, so do it off the request path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotPlan {
     /// The last transaction in it.
@@ -25,6 +27,25 @@ pub struct SnapshotPlan {
     pub acls: Vec<(i64, AclList)>,
     /// How many nodes will be walked.
     pub nodes: usize,
+    version: Version,
+}
+
+/// A plan's hold on its nodes.
+#[derive(Clone)]
+struct Version(Arc<RwLock<Snapshot>>);
+
+impl PartialEq for Version {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for Version {}
+
+impl std::fmt::Debug for Version {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Version")
+    }
 }
 
 /// One node of a snapshot.
@@ -62,15 +83,35 @@ struct Descent {
     last: u32,
 }
 
-/// The remains of a snapshot. Dropping it can be slow, so do that off the request path.
-#[must_use = "drop it off the request path"]
-pub struct EndedSnapshot {
-    _snapshot: Option<Snapshot>,
-}
+/// The snapshots of a tree. One begins while the tree is only read.
+#[derive(Default)]
+pub(crate) struct Snapshots(Mutex<Vec<Weak<RwLock<Snapshot>>>>);
 
-impl std::fmt::Debug for EndedSnapshot {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("EndedSnapshot")
+impl Snapshots {
+    fn add(&self, snapshot: Snapshot) -> Version {
+        let snapshot = Arc::new(RwLock::new(snapshot));
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::downgrade(&snapshot));
+        Version(snapshot)
+    }
+
+    fn contains(&self, version: &Version) -> bool {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.iter().any(|snapshot| snapshot.as_ptr() == Arc::as_ptr(&version.0))
+    }
+
+    /// Changes each running snapshot, and forgets those that have ended.
+    fn change(&mut self, mut change: impl FnMut(&mut Snapshot)) {
+        self.0.get_mut().unwrap_or_else(PoisonError::into_inner).retain(|snapshot| {
+            let Some(snapshot) = snapshot.upgrade() else { return false };
+            change(&mut snapshot.write().unwrap_or_else(PoisonError::into_inner));
+            true
+        });
+    }
+
+    pub(crate) fn memory_bytes(&self) -> usize {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let running = all.iter().filter_map(Weak::upgrade);
+        running.map(|it| it.read().unwrap_or_else(PoisonError::into_inner).memory_bytes).sum()
     }
 }
 
@@ -78,7 +119,7 @@ impl std::fmt::Debug for EndedSnapshot {
 ///
 /// A slot that was in use then is found in `saved` if it was changed since, else in the arena:
 /// every change saves the old state first. Slots that were not in use then do not matter.
-pub(crate) struct Snapshot {
+struct Snapshot {
     used: BitSet,
     /// How many slots there were.
     slots: u32,
@@ -92,13 +133,10 @@ pub(crate) struct Snapshot {
 }
 
 impl DataTree {
-    /// Begins a snapshot of this version of the tree; `None` while one is being taken.
-    pub fn begin_snapshot(&mut self) -> Option<SnapshotPlan> {
-        if self.snapshot.is_some() {
-            return None;
-        }
+    /// Begins a snapshot of this version of the tree. Several can run at once.
+    pub fn begin_snapshot(&self) -> SnapshotPlan {
         let slots = self.arena.slots();
-        self.snapshot = Some(Snapshot {
+        let version = self.snapshots.add(Snapshot {
             used: self.arena.used().clone(),
             slots,
             saved: (0..slots.div_ceil(TABLE_SLOTS)).map(|_| HashMap::default()).collect(),
@@ -107,23 +145,29 @@ impl DataTree {
             zxid: self.last_processed,
             walked: (0..slots.div_ceil(64)).map(|_| AtomicU64::new(0)).collect(),
         });
-        Some(SnapshotPlan {
+        SnapshotPlan {
             zxid: self.last_processed,
             digest: self.digests.last().or(self.current_digest()).unwrap_or(ZxidDigest::EMPTY),
             acls: self.acls.snapshot(),
             nodes: self.arena.count(),
-        })
+            version,
+        }
     }
 
     /// Emits the snapshot's nodes: the root first, parents before children. It emits about
     /// `budget_nodes` nodes and returns true when done. Transactions may be applied between calls.
+    /// A tree that has replaced the plan's own is done at once.
     pub fn walk_snapshot(
         &self,
+        plan: &SnapshotPlan,
         cursor: &mut SnapshotCursor,
         budget_nodes: usize,
         out: &mut dyn FnMut(SnapshotNode<'_>),
     ) -> bool {
-        let Some(snapshot) = &self.snapshot else { return true };
+        if !self.snapshots.contains(&plan.version) {
+            return true;
+        }
+        let snapshot = &*plan.version.0.read().unwrap_or_else(PoisonError::into_inner);
         let view = View { arena: &self.arena, snapshot };
         for _ in 0..budget_nodes.max(1) {
             cursor.descent = cursor.descent.and_then(|descent| view.descend(descent));
@@ -142,31 +186,18 @@ impl DataTree {
         false
     }
 
-    /// Ends the snapshot, finished or not.
-    pub fn end_snapshot(&mut self) -> EndedSnapshot {
-        EndedSnapshot { _snapshot: self.snapshot.take() }
-    }
-
     /// Must be called before data, ACL or stat of a node change.
     pub(crate) fn keep_for_snapshot(&mut self, id: u32) {
-        if let Some(snapshot) = &mut self.snapshot {
-            snapshot.keep(&self.arena, id);
-        }
+        self.snapshots.change(|snapshot| snapshot.keep(&self.arena, id));
     }
 
     /// Must be called before a node is removed.
     pub(crate) fn keep_removed_for_snapshot(&mut self, id: u32) {
-        if let Some(snapshot) = &mut self.snapshot {
-            snapshot.keep_removed(&self.arena, id);
-        }
+        self.snapshots.change(|snapshot| snapshot.keep_removed(&self.arena, id));
     }
 }
 
 impl Snapshot {
-    pub(crate) fn memory_bytes(&self) -> usize {
-        self.memory_bytes
-    }
-
     fn saved(&self, id: u32) -> Option<&Node> {
         self.saved[(id / TABLE_SLOTS) as usize].get(&id)
     }

@@ -133,7 +133,7 @@ fn a_change_copies_one_chunk_of_a_list_that_is_being_sent() {
     assert_eq!((before.chunks.len(), after.chunks.len()), (100, 100));
     let pairs = before.chunks.iter().zip(&after.chunks);
     assert_eq!(pairs.filter(|(one, other)| !Arc::ptr_eq(one, other)).count(), 1);
-    let loaded = reload(&mut family.world.tree);
+    let loaded = reload(&family.world.tree);
     assert!(names(&loaded.shared_children(loaded.find("/p").unwrap()).unwrap()) == names(&after));
 }
 
@@ -160,7 +160,7 @@ fn pages_have_each_lasting_child_once_despite_changes_and_restarts() {
                 1 => following.iter().flatten().for_each(|name| family.delete(name)),
                 2 => family.shrink(size.div_ceil(2)),
                 3 => family.grow(size),
-                4 => family.world = World::around(reload(&mut family.world.tree)),
+                4 => family.world = World::around(reload(&family.world.tree)),
                 _ => {}
             }
         }
@@ -217,20 +217,20 @@ fn memory_rises_as_estimated_and_falls_back() {
     }
     let (full, full_max) = (world.tree.memory_bytes(), world.tree.memory_max_bytes());
     assert!((full_max - empty_max).abs_diff(estimate) < estimate / 50, "{full_max} {estimate}");
-    assert!(reload(&mut world.tree).memory_max_bytes().abs_diff(full_max) < full_max / 100);
-    assert!(reload(&mut world.tree).memory_bytes().abs_diff(full) < full / 100);
+    assert!(reload(&world.tree).memory_max_bytes().abs_diff(full_max) < full_max / 100);
+    assert!(reload(&world.tree).memory_bytes().abs_diff(full) < full / 100);
     (0..20_000).for_each(|n| drop(world.done(&set_data(&path(n), &"e".repeat(n % 500), 1))));
     assert_eq!(world.tree.memory_max_bytes(), full_max);
     assert!(world.tree.memory_bytes().abs_diff(full_max) < full_max / 20);
 
-    let _plan = world.tree.begin_snapshot();
+    let plan = world.tree.begin_snapshot();
     assert!(world.tree.snapshot_bytes() < 10_000);
     for n in 0..20_000 {
         world.done(&set_data(&path(n), &"d".repeat(n % 3000), 1));
         world.done(&delete(&path(n)));
     }
     assert!((full / 2..full * 2).contains(&world.tree.snapshot_bytes()));
-    drop(world.tree.end_snapshot());
+    drop(plan);
     assert_eq!(world.tree.snapshot_bytes(), 0);
     // Each shard of the index keeps a small table.
     assert!(world.tree.memory_bytes() < empty + 400_000, "{}", world.tree.memory_bytes());
@@ -244,7 +244,7 @@ fn the_digest_follows_a_parent_with_much_data() {
     for txn in [create("/p/a"), create_kind(EPHEMERAL, "/p/b"), delete("/p/a"), close(&["/p/b"])] {
         world.done(&txn);
         assert_eq!(world.tree.digest(), recount(&dump(&world.tree)));
-        world = World::around(reload(&mut world.tree));
+        world = World::around(reload(&world.tree));
     }
 }
 
@@ -274,7 +274,7 @@ fn a_deep_tree_needs_no_deep_stack() {
     let use_deep_tree = || {
         let mut world = World::new();
         (1..=DEPTH).for_each(|depth| _ = world.done(&create(&"/a".repeat(depth))));
-        let loaded = reload(&mut world.tree);
+        let loaded = reload(&world.tree);
         assert_eq!(loaded.all_children_number("/a"), DEPTH - 1);
     };
     let thread = std::thread::Builder::new().stack_size(64 * DEPTH).spawn(use_deep_tree);

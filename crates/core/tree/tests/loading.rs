@@ -67,7 +67,7 @@ fn acls_keep_their_meaning_and_unused_ones_go() {
     let deny_all = world.acl("/lost");
     assert!(deny_all.entries().iter().all(|entry| entry.perms == 0));
     assert_eq!(world.tree.acls_lost(), 1);
-    let plan = world.tree.begin_snapshot().unwrap();
+    let plan = world.tree.begin_snapshot();
     let lists: Vec<_> = plan.acls.iter().map(|(_, list)| list.clone()).collect();
     assert_eq!(lists.len(), 3, "a, nobody and the config's: {lists:?}");
     assert!(!lists.contains(&acl_of("unused")));
@@ -81,11 +81,11 @@ fn acls_keep_their_meaning_and_unused_ones_go() {
 #[test]
 fn a_quiet_snapshots_digest_is_compared_at_once() {
     for (digest, mismatches) in [(0, 1), (1_371_985_504, 0)] {
-        let mut world = World::new();
-        let plan = world.tree.begin_snapshot().unwrap();
+        let world = World::new();
+        let plan = world.tree.begin_snapshot();
         assert_eq!(plan.digest, ZxidDigest::EMPTY);
         let mut loader = Loader::new(options(), &[]);
-        world.tree.walk_snapshot(&mut SnapshotCursor::default(), 99, &mut |node| {
+        world.tree.walk_snapshot(&plan, &mut SnapshotCursor::default(), 99, &mut |node| {
             loader.node(node.path, node.data, -1, node.stat).unwrap();
         });
         let digest = Some(ZxidDigest { zxid: Zxid(5), version: 2, digest });
@@ -147,15 +147,21 @@ fn a_snapshot_may_hold_one_transaction_more_than_its_digest() {
 }
 
 #[test]
-fn a_snapshot_is_taken_once_at_a_time() {
+fn each_snapshot_sees_its_own_version_and_only_in_its_own_tree() {
     let mut world = World::new();
-    assert_eq!(world.tree.begin_snapshot().unwrap().nodes, 4);
-    assert_eq!(world.tree.begin_snapshot(), None);
-    drop(world.tree.end_snapshot());
-    assert!(world.tree.begin_snapshot().is_some());
-    drop(world.tree.end_snapshot());
-    let nothing = &mut |_: tree::SnapshotNode<'_>| panic!("no snapshot is running");
-    assert!(world.tree.walk_snapshot(&mut SnapshotCursor::default(), 1, nothing));
+    let mut versions = Vec::new();
+    for txn in [create("/a"), create("/a/b"), delete("/a/b"), create("/c"), delete("/a")] {
+        versions.push((world.tree.begin_snapshot(), dump(&world.tree)));
+        world.done(&txn);
+    }
+    let nothing = &mut |_: tree::SnapshotNode<'_>| panic!("this is another tree");
+    for (plan, expected) in versions {
+        assert!(World::new().tree.walk_snapshot(&plan, &mut SnapshotCursor::default(), 9, nothing));
+        let mut seen = Dump::new();
+        assert!(walk(&world.tree, &mut SnapshotCursor::default(), 99, &plan, &mut seen));
+        assert_eq!(seen, expected);
+    }
+    assert_eq!(world.tree.snapshot_bytes(), 0);
 }
 
 #[test]
@@ -165,14 +171,14 @@ fn a_parent_that_was_walked_and_removed_still_names_its_children() {
     world.done(&create("/b"));
     world.done(&create("/a/child"));
     let expected = dump(&world.tree);
-    let plan = world.tree.begin_snapshot().unwrap();
+    let plan = world.tree.begin_snapshot();
     let (mut cursor, mut seen) = (SnapshotCursor::default(), Dump::new());
-    walk(&world.tree, &mut cursor, 5, &plan.acls, &mut seen);
+    walk(&world.tree, &mut cursor, 5, &plan, &mut seen);
     assert!(seen.contains_key("/a") && !seen.contains_key("/a/child"));
     for txn in [delete("/a/child"), delete("/a"), create("/c"), create("/c/d")] {
         world.done(&txn);
     }
-    assert!(walk(&world.tree, &mut cursor, 9, &plan.acls, &mut seen));
+    assert!(walk(&world.tree, &mut cursor, 9, &plan, &mut seen));
     assert_eq!(seen, expected);
 }
 
@@ -182,10 +188,12 @@ fn a_tree_that_grew_in_mixed_order_is_walked_depth_first() {
     for path in ["/a", "/b", "/a/1", "/b/1", "/a/2", "/b/1/x", "/a/1/x"] {
         world.done(&create(path));
     }
-    world.tree.begin_snapshot().unwrap();
+    let plan = world.tree.begin_snapshot();
     let (mut cursor, mut paths) = (SnapshotCursor::default(), Vec::new());
     for number in 0..11 {
-        world.tree.walk_snapshot(&mut cursor, 1, &mut |node| paths.push(node.path.to_owned()));
+        world
+            .tree
+            .walk_snapshot(&plan, &mut cursor, 1, &mut |node| paths.push(node.path.to_owned()));
         world.done(&create(&format!("/a/new-{number}")));
     }
     assert_eq!(paths[4..], ["/a", "/a/1", "/a/1/x", "/a/2", "/b", "/b/1", "/b/1/x"]);

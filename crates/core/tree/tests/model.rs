@@ -135,7 +135,7 @@ proptest! {
         // Two in a row: the second must not see what the first kept.
         for _ in 0..2 {
             let expected = dump(&world.tree);
-            let plan = world.tree.begin_snapshot().unwrap();
+            let plan = world.tree.begin_snapshot();
             prop_assert_eq!(plan.zxid, world.tree.last_processed());
             prop_assert_eq!(plan.nodes, expected.len());
             let mut seen = Dump::new();
@@ -144,13 +144,12 @@ proptest! {
             for (session, txn, budget) in &during {
                 world.apply_as(*session, txn);
                 if *budget > 0 {
-                    done = walk(&world.tree, &mut cursor, *budget, &plan.acls, &mut seen);
+                    done = walk(&world.tree, &mut cursor, *budget, &plan, &mut seen);
                 }
             }
             while !done {
-                done = walk(&world.tree, &mut cursor, 1, &plan.acls, &mut seen);
+                done = walk(&world.tree, &mut cursor, 1, &plan, &mut seen);
             }
-            drop(world.tree.end_snapshot());
             prop_assert_eq!(&seen, &expected);
         }
     }
@@ -161,7 +160,7 @@ proptest! {
         for (session, txn) in &steps {
             world.apply_as(*session, txn);
         }
-        let loaded = reload(&mut world.tree);
+        let loaded = reload(&world.tree);
         let tree = &world.tree;
         prop_assert_eq!(dump(&loaded), dump(tree));
         prop_assert_eq!(loaded.digest(), tree.digest());
@@ -171,8 +170,8 @@ proptest! {
         prop_assert_eq!(paths_of(&loaded, true), paths_of(tree, true));
         prop_assert_eq!(paths_of(&loaded, false), paths_of(tree, false));
         prop_assert_eq!(loaded.acls_lost(), 0);
-        let (mut loaded, mut world) = (World::around(loaded), world);
-        let (a, b) = (loaded.tree.begin_snapshot().unwrap(), world.tree.begin_snapshot().unwrap());
+        let (loaded, world) = (World::around(loaded), world);
+        let (a, b) = (loaded.tree.begin_snapshot(), world.tree.begin_snapshot());
         let lists = |plan: &tree::SnapshotPlan| {
             let mut lists: Vec<_> = plan.acls.iter().map(|(_, list)| list.clone()).collect();
             lists.sort();

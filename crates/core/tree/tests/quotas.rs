@@ -87,7 +87,7 @@ fn strange_quota_nodes_do_no_harm() {
 fn a_loaded_tree_counts_anew() {
     let mut world = with_quota("/q");
     world.done(&set_data(&stats_path("/q"), "count=77,bytes=88=;extra=1", 1));
-    let mut loaded = World::around(reload(&mut world.tree));
+    let mut loaded = World::around(reload(&world.tree));
     assert_eq!(loaded.text(&stats_path("/q")), "count=2,bytes=6");
     loaded.done(&create("/q/b"));
     assert_eq!(loaded.text(&stats_path("/q")), "count=3,bytes=7");
@@ -99,7 +99,7 @@ fn limits_without_stats_are_found_but_not_counted() {
     world.done(&delete(&stats_path("/q")));
     world.done(&create("/q/b"));
     assert!(!world.has(&stats_path("/q")));
-    let loaded = reload(&mut world.tree);
+    let loaded = reload(&world.tree);
     assert_eq!(loaded.find(&stats_path("/q")), None);
     assert_eq!(loaded.quota_prefix("/q/b"), Some("/q"));
 }

@@ -381,7 +381,7 @@ fn without_digests_the_digest_is_0() {
     let mut world = World::around(DataTree::new(tree::Options { digest: false, ..options() }));
     world.done(&create("/a"));
     assert_eq!(world.tree.digest(), 0);
-    let loaded = reload(&mut world.tree);
+    let loaded = reload(&world.tree);
     assert_eq!((loaded.digest(), loaded.digest_mismatches()), (0, 0));
 }
 
@@ -394,7 +394,7 @@ fn sizes_count_utf16_units_and_the_data() {
     world.done(&set_data("/é\u{ffed}", "1", 1));
     world.done(&set_data("/", "1234", 1));
     assert_eq!(world.tree.approximate_data_size(), before + 3 + 1 + 4);
-    let loaded = reload(&mut world.tree);
+    let loaded = reload(&world.tree);
     assert_eq!(loaded.approximate_data_size(), before + 3 + 1 + 8, "Java counts the root twice");
     world.done(&delete("/é\u{ffed}"));
     assert_eq!(world.tree.approximate_data_size(), before + 4);

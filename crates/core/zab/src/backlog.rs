@@ -91,7 +91,7 @@ impl Held {
             items.push(Item::Packet(FromLeader::Commit { zxid }));
         }
         if self.sent < committed {
-            items.push(Item::Entries { after: self.sent, ends: vec![committed] });
+            items.push(Item::entries(self.sent, committed));
             self.sent = committed;
         }
         items

@@ -1,7 +1,8 @@
 //! What the protocol knows about a server's history: where it ends, what can be replayed from it,
 //! and how two histories are told apart.
 
-use proto::{TxnHeader, Zxid};
+use proto::{SessionId, TxnHeader, Zxid};
+use tree::SnapshotPlan;
 
 use crate::Epoch;
 use crate::election::HistoryEnd;
@@ -57,6 +58,15 @@ pub trait History {
     fn join_point(&self, last: Zxid) -> Fingerprint {
         self.fingerprint(self.floor(last).unwrap_or(Fingerprint::NO_JOIN))
     }
+}
+
+/// One version of a server's tree and sessions, to be written or sent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Snapshot {
+    /// The tree's part.
+    pub plan: SnapshotPlan,
+    /// The sessions and their timeouts in ms.
+    pub sessions: Vec<(SessionId, i32)>,
 }
 
 /// What tells two histories apart that have the same zxid.

@@ -45,6 +45,6 @@ pub use proto::Defect;
 pub use recovery::Recovery;
 pub use server_state::ServerState;
 pub use sync_plan::{SnapshotUse, SyncPlan};
-pub use timeline::{ReplayLimits, Timeline};
+pub use timeline::{CommittedTree, ReplayLimits, Timeline};
 pub use transfer_error::TransferError;
 pub use zab_state::ZabState;

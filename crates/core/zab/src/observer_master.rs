@@ -191,7 +191,6 @@ impl ObserverMaster {
             Input::EntriesSent(observer) => self.catch_up(observer),
             // The other inputs only concern a leader.
             Input::TransferProgress(_)
-            | Input::HistoryHangs(_)
             | Input::Transfer { .. }
             | Input::HandOver(_)
             | Input::Durable(_)

@@ -82,7 +82,7 @@ impl SyncPlan {
             SyncPlan::Snap { zxid } => Item::Snapshot { zxid },
         };
         let after = self.after();
-        let entries = (after < end).then(|| Item::Entries { after, ends: vec![end] });
+        let entries = (after < end).then(|| Item::entries(after, end));
         [begin].into_iter().chain(entries)
     }
 

@@ -1,7 +1,7 @@
 //! An index of the log in memory, so that a leader plans a synchronization without reading files.
 //!
 //! Invariant: what a learner needs is known from this index, epoch by epoch, and the files are
-//! checked against it. If they lack any of it, the learner gets a new snapshot.
+//! checked against it. If they lack any of it, the learner gets the tree from memory.
 
 use std::collections::VecDeque;
 
@@ -16,14 +16,6 @@ const HASHES_MAX: usize = 1 << 17;
 /// whereas a snapshot costs the learner its clients and its history.
 const REPLAY_MIN_BYTES: u64 = 4 << 20;
 
-/// A replay is wasteful above this, plus [`WASTE_FACTOR`] times the size of the tree.
-const WASTE_MIN_BYTES: u64 = 32 << 20;
-const WASTE_FACTOR: u64 = 2;
-
-fn is_wasteful(log_bytes: u64, tree_bytes: u64) -> bool {
-    log_bytes > WASTE_MIN_BYTES + WASTE_FACTOR * tree_bytes
-}
-
 /// How much of an old log is replayed for others rather than a snapshot sent to them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplayLimits {
@@ -33,12 +25,29 @@ pub struct ReplayLimits {
     /// Further entries are replayed as long as they take less than this many thousandths of the
     /// snapshot's size (`zookeeper.snapshotSizeFactor`), or 4 MiB; `None` for no more.
     pub permille: Option<u64>,
+    /// A replay is wasteful above this size plus twice that of the tree.
+    pub waste_min_bytes: u64,
 }
 
 impl Default for ReplayLimits {
     fn default() -> Self {
-        ReplayLimits { always: 500, permille: Some(330) }
+        ReplayLimits { always: 500, permille: Some(330), waste_min_bytes: 32 << 20 }
     }
+}
+
+impl ReplayLimits {
+    fn is_wasteful(&self, log_bytes: u64, tree_bytes: u64) -> bool {
+        log_bytes > self.waste_min_bytes + 2 * tree_bytes
+    }
+}
+
+/// A tree in memory that holds only what is committed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CommittedTree {
+    /// Its last transaction.
+    pub zxid: Zxid,
+    /// About the size of its snapshot.
+    pub bytes: u64,
 }
 
 /// Which entries a disk can replay, remembered in a few numbers for each epoch.
@@ -62,6 +71,10 @@ pub struct Timeline {
     hashes: VecDeque<RecordHash>,
     /// The latest position after which the log could not be read.
     unreadable_after: Option<Zxid>,
+    /// Whether the newest snapshot could not be read.
+    is_snapshot_unreadable: bool,
+    /// What can be sent in place of the files.
+    tree: Option<CommittedTree>,
     replay_limits: ReplayLimits,
 }
 
@@ -97,6 +110,8 @@ impl Timeline {
             snapshot_digest: None,
             hashes: VecDeque::new(),
             unreadable_after: None,
+            is_snapshot_unreadable: false,
+            tree: None,
             replay_limits,
         }
     }
@@ -129,8 +144,7 @@ impl Timeline {
     /// A newer snapshot is on the disk.
     pub fn snapshot_written(&mut self, zxid: Zxid, bytes: u64) {
         if zxid >= self.snapshot {
-            self.snapshot = zxid;
-            self.snapshot_bytes = bytes;
+            self.snapshot_found(zxid, bytes);
         }
     }
 
@@ -143,6 +157,7 @@ impl Timeline {
     pub fn snapshot_found(&mut self, zxid: Zxid, bytes: u64) {
         self.snapshot = zxid;
         self.snapshot_bytes = bytes;
+        self.is_snapshot_unreadable = false;
     }
 
     /// Takes over the snapshot of `found`, which was read from the disk. If that is an older one,
@@ -230,16 +245,43 @@ impl Timeline {
         self.unreadable_after = self.unreadable_after.max(Some(after));
     }
 
+    /// The snapshot file at `zxid` could not be read.
+    pub fn found_snapshot_unreadable(&mut self, zxid: Zxid) {
+        self.is_snapshot_unreadable |= zxid == self.snapshot;
+    }
+
+    /// Sets the tree that can be sent in place of the files.
+    pub fn set_tree(&mut self, tree: Option<CommittedTree>) {
+        self.tree = tree;
+    }
+
+    /// The tree, if learners get it in place of the snapshot file and the log after that.
+    ///
+    /// The files come first: a learner that replays the log notices if the leader's tree is wrong, and
+    /// the leader keeps no old versions of nodes meanwhile.
+    pub fn tree_in_place_of_files(&self) -> Option<CommittedTree> {
+        let have_files_failed =
+            self.is_snapshot_unreadable || self.unreadable_after >= Some(self.snapshot);
+        self.tree.filter(|_| have_files_failed || self.is_tree_much_smaller(self.snapshot))
+    }
+
+    /// Whether a learner can be sent the tree.
+    pub fn has_tree(&self) -> bool {
+        self.tree.is_some()
+    }
+
+    /// Whether the tree is much smaller than the entries after `after` that it holds.
+    fn is_tree_much_smaller(&self, after: Zxid) -> bool {
+        self.tree.is_some_and(|tree| {
+            self.replay_limits.is_wasteful(self.bytes_between(after, tree.zxid), tree.bytes)
+        })
+    }
+
     /// Of the entries after `after` and up to `upto`, the last one of each epoch. Both may be
     /// positions of snapshots, and name no entry.
     pub fn epoch_ends(&self, after: Zxid, upto: Zxid) -> Vec<Zxid> {
         let runs = self.runs.iter().filter(|run| run.count_between(after, upto) > 0);
         runs.map(|run| run.last.min(upto)).collect()
-    }
-
-    /// Whether a new snapshot of `tree_bytes` would be much smaller than the entries after `after`.
-    pub fn is_replay_wasteful(&self, after: Zxid, tree_bytes: u64) -> bool {
-        is_wasteful(self.bytes_between(after.max(self.snapshot), self.last()), tree_bytes)
     }
 
     /// Where the history ends.
@@ -278,12 +320,13 @@ impl History for Timeline {
     }
 
     fn snapshot_zxid(&self) -> Zxid {
-        self.snapshot
+        self.tree_in_place_of_files().map_or(self.snapshot, |tree| tree.zxid)
     }
 
     fn bytes_before_snapshot(&self, after: Zxid) -> Option<u64> {
-        let is_readable = after >= self.snapshot || Some(after) > self.unreadable_after;
-        is_readable.then(|| self.bytes_between(after, self.snapshot))
+        let snapshot = self.snapshot_zxid();
+        let is_readable = after >= snapshot || Some(after) > self.unreadable_after;
+        is_readable.then(|| self.bytes_between(after, snapshot))
     }
 
     fn fingerprint(&self, zxid: Zxid) -> Fingerprint {
@@ -293,14 +336,18 @@ impl History for Timeline {
     }
 
     fn is_worth_replaying(&self, after: Zxid, upto: Zxid) -> bool {
-        if self.bytes_before_snapshot(after).is_none() {
+        if self.bytes_before_snapshot(after).is_none()
+            || self.is_tree_much_smaller(after.max(self.snapshot))
+        {
             return false;
         }
-        // Entries after the snapshot are sent in any case.
+        // A snapshot file spares none of the entries after it.
         let extra = upto.min(self.snapshot);
         let count: u64 = self.runs.iter().map(|run| run.count_between(after, extra)).sum();
         let bytes = self.bytes_between(after, extra);
-        if count <= self.replay_limits.always && !is_wasteful(bytes, self.snapshot_bytes) {
+        if count <= self.replay_limits.always
+            && !self.replay_limits.is_wasteful(bytes, self.snapshot_bytes)
+        {
             return true;
         }
         self.replay_limits.permille.is_some_and(|permille| {
@@ -359,6 +406,26 @@ mod tests {
         assert!(!timeline.is_worth_replaying(at(1, 6), at(3, 5)));
         assert!(!timeline.is_worth_replaying(at(1, 3), at(3, 5)));
         assert!(timeline.is_worth_replaying(at(1, 7), at(3, 5)));
+    }
+
+    #[test]
+    fn the_tree_stands_in_for_files_that_fail_or_are_much_larger() {
+        let failures: [fn(&mut Timeline); 3] = [
+            |it| it.found_unreadable(at(1, 6)),
+            |it| it.found_snapshot_unreadable(at(1, 4)),
+            |it| it.replay_limits.waste_min_bytes = 0,
+        ];
+        for (fail, can_replay) in failures.into_iter().zip([false, true, false]) {
+            let mut timeline = timeline();
+            timeline.set_tree(Some(CommittedTree { zxid: at(3, 4), bytes: 20 }));
+            assert_eq!(timeline.snapshot_zxid(), at(1, 4));
+            fail(&mut timeline);
+            assert_eq!(timeline.snapshot_zxid(), at(3, 4));
+            assert_eq!(timeline.is_worth_replaying(at(1, 6), at(3, 5)), can_replay);
+            assert!(timeline.is_worth_replaying(at(3, 2), at(3, 5)));
+            timeline.snapshot_written(at(3, 3), 20);
+            assert_eq!(timeline.snapshot_zxid(), at(3, 3));
+        }
     }
 
     #[test]
@@ -468,7 +535,8 @@ mod tests {
         assert!(timeline.is_worth_replaying(at(1, 1400), at(1, 2000)));
         assert!(!timeline.is_worth_replaying(at(1, 1000), at(1, 2000)), "1,000 MiB for 660");
         assert!(!timeline.is_worth_replaying(at(1, 1), at(1, 2000)));
-        timeline.replay_limits = ReplayLimits { always: 1000, permille: None };
+        timeline.replay_limits =
+            ReplayLimits { always: 1000, permille: None, ..ReplayLimits::default() };
         assert!(timeline.is_worth_replaying(at(1, 1000), at(1, 2000)));
         assert!(!timeline.is_worth_replaying(at(1, 999), at(1, 2000)));
     }

@@ -102,7 +102,7 @@ impl Files {
         loaded: &mut Loaded,
         salvage: &mut Salvage<'_>,
     ) -> Result<(), RecoveryError> {
-        let Some(plan) = loaded.tree.begin_snapshot() else { return Ok(()) };
+        let plan = loaded.tree.begin_snapshot();
         for file in storage::snapshots(&*self.vfs, &self.dirs.snap_dir())? {
             if file.zxid == plan.zxid {
                 salvage.keep_copy(&file.path, "accept-data-loss: digest mismatch")?;

@@ -194,11 +194,6 @@ impl Disk {
         self.incoming = Some(incoming);
     }
 
-    /// Whether appends belong to a history that is not installed yet.
-    pub fn is_staging(&self) -> bool {
-        self.incoming.is_some()
-    }
-
     /// Executes a command. All earlier appends must be committed, and no snapshot may be written of
     /// a tree that is about to be replaced.
     ///

@@ -18,7 +18,9 @@ mod load;
 mod open;
 mod rebuild;
 mod recovery;
+mod send_tree;
 mod snapshot_job;
+mod snapshot_walk;
 mod state;
 
 pub use accept_loss::Accepted;

@@ -1,43 +1,20 @@
-use std::ops::Range;
-
 use peer::Snapshot;
-use proto::{Data, DataRef, StatPersisted, Zxid, ZxidDigest};
+use proto::Zxid;
 use storage::snapshot::{SnapshotTail, SnapshotWriter};
-use storage::{Error, NamedFile, Result};
-use tree::{DataTree, SnapshotCursor, node_digest};
+use storage::{NamedFile, Result};
+use tree::DataTree;
 
 use crate::Files;
+use crate::snapshot_walk::SnapshotWalk;
 
 /// A snapshot being written from the tree to its file. Dropped before [`SnapshotJob::finish`], it
 /// leaves nothing behind.
 pub struct SnapshotJob {
     writer: SnapshotWriter,
     tail: SnapshotTail,
-    cursor: SnapshotCursor,
-    nodes: Vec<Node>,
-    /// The paths of `nodes`, and the data that the tree cannot share, concatenated.
-    paths: String,
-    copied: Vec<u8>,
+    walk: SnapshotWalk,
     /// The last transaction in the tree at the previous step.
     last_processed: Zxid,
-    is_complete: bool,
-    /// Computed anew from what is written: the tree keeps the digest of each node's last change.
-    digest: i64,
-}
-
-/// A node that was collected and is not written yet.
-#[derive(Debug)]
-struct Node {
-    path_len: usize,
-    data: Content,
-    acl_key: i64,
-    stat: StatPersisted,
-}
-
-#[derive(Debug)]
-enum Content {
-    Copied(Range<usize>),
-    Shared(Data),
 }
 
 impl SnapshotJob {
@@ -55,13 +32,8 @@ impl SnapshotJob {
                 digest: files.recovery.digest_enabled.then_some(plan.digest),
                 last_zxid: files.recovery.last_zxid_enabled.then_some(plan.zxid),
             },
-            cursor: SnapshotCursor::default(),
-            nodes: Vec::new(),
-            paths: String::new(),
-            copied: Vec::new(),
+            walk: SnapshotWalk::new(plan),
             last_processed: plan.zxid,
-            is_complete: false,
-            digest: 0,
         })
     }
 
@@ -72,22 +44,7 @@ impl SnapshotJob {
         if std::mem::replace(&mut self.last_processed, last_processed) != last_processed {
             self.writer.note_log_write();
         }
-        self.is_complete = tree.walk_snapshot(&mut self.cursor, count, &mut |node| {
-            self.paths.push_str(node.path);
-            let data = match node.data {
-                DataRef::Shared(data) => Content::Shared(data.clone()),
-                DataRef::Bytes(bytes) => {
-                    self.copied.extend_from_slice(bytes);
-                    Content::Copied(self.copied.len() - bytes.len()..self.copied.len())
-                }
-            };
-            self.nodes.push(Node {
-                path_len: node.path.len(),
-                data,
-                acl_key: node.acl_key,
-                stat: node.stat,
-            });
-        });
+        self.walk.collect(tree, count);
     }
 
     /// Writes what was collected; returns whether the snapshot is complete.
@@ -95,26 +52,12 @@ impl SnapshotJob {
     /// # Errors
     /// When the file cannot be written.
     pub fn write(&mut self) -> Result<bool> {
-        let mut paths = &*self.paths;
-        for node in self.nodes.drain(..) {
-            let (path, rest) = paths.split_at(node.path_len);
-            paths = rest;
-            let data = match &node.data {
-                Content::Copied(range) => Some(&self.copied[range.clone()]),
-                Content::Shared(data) => data.bytes(),
-            };
-            let content = DataRef::Bytes(data.unwrap_or_default());
-            self.digest = self.digest.wrapping_add(node_digest(path, content, &node.stat));
-            self.writer.node(path, data, node.acl_key, &node.stat)?;
-        }
-        self.paths.clear();
-        self.copied.clear();
-        Ok(self.is_complete)
+        self.walk.drain(|path, data, acl_key, stat| self.writer.node(path, data, acl_key, stat))
     }
 
     /// The digest of the nodes that were written.
     pub fn digest(&self) -> i64 {
-        self.digest
+        self.walk.digest()
     }
 
     /// Gives the complete file its name, durably.
@@ -122,10 +65,8 @@ impl SnapshotJob {
     /// # Errors
     /// When it cannot be written to its end, or does not have the digest of its tree.
     pub fn finish(self) -> Result<NamedFile> {
-        let stated = self.tail.digest.filter(|stated| *stated != ZxidDigest::EMPTY);
-        if let Some(ZxidDigest { zxid, .. }) = stated.filter(|stated| stated.digest != self.digest)
-        {
-            return Err(Error::WrongTree { zxid });
+        if self.tail.digest.is_some() {
+            self.walk.check_digest()?;
         }
         self.writer.finish(&self.tail)
     }

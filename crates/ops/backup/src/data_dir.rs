@@ -154,7 +154,7 @@ fn write_snapshot(
     start: Zxid,
     observer: &dyn Observer,
 ) -> Result<()> {
-    let plan = state.tree.begin_snapshot().expect("the tree has no other snapshot");
+    let plan = state.tree.begin_snapshot();
     let sessions: Vec<_> = state.sessions.iter().map(|(id, timeout)| (*id, *timeout)).collect();
     let options = SnapshotOptions { has_disk_alone: true, ..SnapshotOptions::default() };
     let mut writer =
@@ -164,7 +164,7 @@ fn write_snapshot(
     let mut is_done = false;
     while !is_done {
         let mut result = Ok(());
-        is_done = state.tree.walk_snapshot(&mut cursor, STEP_NODES, &mut |node| {
+        is_done = state.tree.walk_snapshot(&plan, &mut cursor, STEP_NODES, &mut |node| {
             if result.is_ok() {
                 result = writer.node(node.path, node.data.bytes(), node.acl_key, &node.stat);
                 progress.add(1);

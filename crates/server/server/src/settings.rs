@@ -248,6 +248,7 @@ fn replays(config: &Config) -> ReplayLimits {
     ReplayLimits {
         always: tuning.commit_log_count.max(ReplayLimits::default().always),
         permille: tuning.snapshot_size_permille,
+        ..ReplayLimits::default()
     }
 }
 

@@ -44,6 +44,8 @@ pub struct Knobs {
     pub strict_reads: LinearizableReads,
     /// Whether some ACKs are as late as a disk write, and clients read right after an answered write.
     pub races_early_commit: bool,
+    /// Learners get the tree from memory as soon as it is half as large as the log.
+    pub prefers_tree: bool,
     /// Clients.
     pub clients: usize,
     /// The session timeout that all clients ask for, ms; `None` draws one for each.
@@ -149,6 +151,7 @@ impl Knobs {
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
             races_early_commit: false,
+            prefers_tree: false,
             clients: rng.one_of(&[1, 2, 4]),
             tick_ms: rng.one_of(&[100, 200, 400]),
             faults_ms: rng.between(4_000, 16_000),
@@ -214,6 +217,7 @@ impl Knobs {
             linearizable_reads: LinearizableReads::Off,
             strict_reads: LinearizableReads::Off,
             races_early_commit: false,
+            prefers_tree: false,
             clients: 1,
             tick_ms: 200,
             faults_ms: 0,

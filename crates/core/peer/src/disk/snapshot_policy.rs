@@ -1,6 +1,6 @@
 //! Decides when a snapshot begins, and tracks the one that is being written.
 
-use tree::{DataTree, EndedSnapshot};
+use tree::DataTree;
 
 use crate::disk::repair_backoff::RepairBackoff;
 use crate::sessions::table::Sessions;
@@ -21,13 +21,10 @@ pub(crate) struct SnapshotPolicy {
     started_ms: i64,
     cooldown_until_ms: i64,
     running: bool,
-    ended: bool,
     /// Whether a snapshot is wanted, however little was logged.
     wanted: bool,
     /// The snapshot that the driver has yet to be told to write.
     to_write: Option<Snapshot>,
-    /// What the tree kept for the last snapshot, until the driver takes it to free it.
-    to_free: Option<EndedSnapshot>,
     repair_backoff: RepairBackoff,
     txns: u64,
     bytes: u64,
@@ -45,10 +42,8 @@ impl SnapshotPolicy {
             started_ms: 0,
             cooldown_until_ms: i64::MIN,
             running: false,
-            ended: false,
             wanted: false,
             to_write: None,
-            to_free: None,
             repair_backoff: RepairBackoff::new(),
             txns: 0,
             bytes: 0,
@@ -70,16 +65,15 @@ impl SnapshotPolicy {
         self.wanted = true;
     }
 
-    /// Notes that the driver has finished or given up the running snapshot.
+    /// Notes that the driver has finished or given up the running snapshot, and begins the cooldown.
     pub(crate) fn writing_ended(&mut self) {
-        self.ended = true;
+        self.running = false;
+        let took_ms = self.now_ms - self.started_ms;
+        self.cooldown_until_ms = self.now_ms + 9 * took_ms;
     }
 
     pub(crate) fn poll_output(&mut self) -> Option<Output> {
-        if let Some(snapshot) = self.to_write.take() {
-            return Some(Output::Snapshot(snapshot));
-        }
-        self.to_free.take().map(Output::SnapshotEnded)
+        self.to_write.take().map(Output::Snapshot)
     }
 
     /// Counts a logged transaction of this size.
@@ -94,11 +88,6 @@ impl SnapshotPolicy {
         if !self.running && !self.wanted {
             self.wanted = self.repair_backoff.admit(self.now_ms);
         }
-    }
-
-    /// Whether [`SnapshotPolicy::finish`] is due.
-    pub(crate) fn has_ended(&self) -> bool {
-        self.ended
     }
 
     /// Whether [`SnapshotPolicy::start`] is due.
@@ -117,17 +106,8 @@ impl SnapshotPolicy {
             && self.txns < self.snap_count.saturating_mul(COOLDOWN_FACTOR_MAX)
     }
 
-    /// Releases the tree's point-in-time view, and begins the cooldown.
-    pub(crate) fn finish(&mut self, tree: &mut DataTree) {
-        self.to_free = Some(tree.end_snapshot());
-        self.ended = false;
-        self.running = false;
-        let took_ms = self.now_ms - self.started_ms;
-        self.cooldown_until_ms = self.now_ms + 9 * took_ms;
-    }
-
     /// Begins a snapshot of the tree and the sessions, and counts towards the next one anew.
-    pub(crate) fn start(&mut self, tree: &mut DataTree, sessions: &Sessions) {
+    pub(crate) fn start(&mut self, tree: &DataTree, sessions: &Sessions) {
         assert!(!self.running, "one snapshot is written at a time");
         self.running = true;
         self.started_ms = self.now_ms;
@@ -135,9 +115,8 @@ impl SnapshotPolicy {
         self.txns = 0;
         self.bytes = 0;
         self.draw();
-        if let Some(plan) = tree.begin_snapshot() {
-            self.to_write = Some(Snapshot { plan, sessions: sessions.committed() });
-        }
+        self.to_write =
+            Some(Snapshot { plan: tree.begin_snapshot(), sessions: sessions.committed() });
     }
 
     /// Draws the next thresholds between half of the limit and all of it, so that servers do not

@@ -3,14 +3,16 @@
 //! Invariant: a leader's snapshot and the entries after it are staged beside the old history, and
 //! replace it only as a whole.
 
+use std::collections::VecDeque;
+
 use proto::jute::Reader;
 use proto::{TxnHeader, Zxid};
-use zab::Timeline;
 use zab::disk::{Durable, SnapshotOrigin};
 use zab::history::{History, RecordHash};
 use zab::leader::Item;
 use zab::member::Recovered;
 use zab::wire::ProposedTxn;
+use zab::{CommittedTree, Timeline};
 
 use crate::StorageCommand;
 
@@ -25,12 +27,19 @@ pub(crate) struct StoredHistory {
     /// Epochs and integrity as the disk has them.
     recovered: Recovered,
     is_reloading: bool,
+    /// The end of `timeline`, as far as it is not yet both durable and applied.
+    recent: VecDeque<ProposedTxn>,
+    /// Whether the tree is known to hold only what is committed. One that was loaded may hold more.
+    is_tree_confirmed: bool,
 }
 
 impl StoredHistory {
     pub(crate) fn new(timeline: Timeline, recovered: Recovered) -> Self {
+        let committed = timeline.snapshot_zxid().max(recovered.position.committed);
         StoredHistory {
-            committed: timeline.snapshot_zxid().max(recovered.position.committed),
+            committed,
+            is_tree_confirmed: timeline.last() == committed,
+            recent: VecDeque::new(),
             durable: timeline.last(),
             timeline,
             staged: None,
@@ -45,6 +54,26 @@ impl StoredHistory {
             .expect("a record was made or decoded before it is logged");
         let timeline = self.staged.as_mut().unwrap_or(&mut self.timeline);
         timeline.append(txn.zxid, txn.record.len() as u64, RecordHash::of(&header));
+        if self.staged.is_none() {
+            self.recent.push_back(txn.clone());
+        }
+    }
+
+    /// The tree ends at `zxid`.
+    pub(crate) fn applied(&mut self, zxid: Zxid) {
+        let upto = zxid.min(self.durable);
+        while self.recent.pop_front_if(|txn| txn.zxid <= upto).is_some() {}
+    }
+
+    /// A quorum has confirmed what the tree holds.
+    pub(crate) fn confirm_tree(&mut self) {
+        self.is_tree_confirmed = true;
+    }
+
+    /// Lets learners be sent this tree, if it is confirmed. They never get a snapshot that would have to be
+    /// truncated.
+    pub(crate) fn offer_tree(&mut self, tree: Option<CommittedTree>) {
+        self.timeline.set_tree(tree.filter(|_| self.is_tree_confirmed && !self.is_reloading));
     }
 
     pub(crate) fn commit(&mut self, upto: Zxid) {
@@ -57,6 +86,7 @@ impl StoredHistory {
         self.committed = self.committed.min(to);
         let reload = applied > to;
         self.is_reloading |= reload;
+        self.recent.retain(|txn| txn.zxid <= to);
         StorageCommand::Truncate { to, reload }
     }
 
@@ -80,6 +110,7 @@ impl StoredHistory {
         self.committed = zxid;
         self.recovered.copy_of = origin.leader;
         self.is_reloading = true;
+        self.recent.clear();
     }
 
     pub(crate) fn discard_staged(&mut self) {
@@ -89,6 +120,7 @@ impl StoredHistory {
     /// Ends a reload of the tree. `found` shows which snapshot is left on the disk.
     pub(crate) fn reloaded(&mut self, found: Option<&Timeline>) {
         self.is_reloading = false;
+        self.is_tree_confirmed = false;
         if let Some(found) = found {
             self.timeline.reloaded(found);
         }
@@ -118,6 +150,11 @@ impl StoredHistory {
     /// Notes that the log after `after` cannot be replayed for a learner.
     pub(crate) fn log_unreadable(&mut self, after: Zxid) {
         self.timeline.found_unreadable(after);
+    }
+
+    /// Notes that the snapshot file at `zxid` cannot be sent to a learner.
+    pub(crate) fn snapshot_unreadable(&mut self, zxid: Zxid) {
+        self.timeline.found_snapshot_unreadable(zxid);
     }
 
     /// The history in force, without what is staged.
@@ -150,7 +187,7 @@ impl StoredHistory {
     }
 
     pub(crate) fn has_snapshot_after(&self, zxid: Zxid) -> bool {
-        self.timeline.snapshot_zxid() > zxid
+        self.timeline.snapshot().0 > zxid
     }
 
     /// The durable state, provided that no disk write is in flight.
@@ -161,16 +198,18 @@ impl StoredHistory {
         recovered
     }
 
-    /// Names the last entry of each epoch, so that a log that is missing there is noticed. A
-    /// history may also end with a snapshot at the start of an epoch, which is no entry to send.
-    pub(crate) fn with_real_entries(&self, item: Item) -> Option<Item> {
-        let Item::Entries { after, ends } = item else { return Some(item) };
-        let upto = *ends.last()?;
-        let mut ends = self.timeline.epoch_ends(after, upto);
-        if upto.counter() > 0 && ends.last() != Some(&upto) {
-            // The log with `upto` was removed since the learner came: sending has to fail.
-            ends.push(upto);
+    /// The entries after `after` up to `upto`. Of those from the log it names the last of each epoch, so
+    /// that a log that is missing there is noticed. A history may also end with a snapshot at the start
+    /// of an epoch, which is no entry to send.
+    pub(crate) fn entries(&self, after: Zxid, upto: Zxid) -> Option<Item> {
+        let logged_upto = self.recent.front().map_or(upto, |txn| upto.min(Zxid(txn.zxid.0 - 1)));
+        let mut ends = self.timeline.epoch_ends(after, logged_upto);
+        if logged_upto > after && logged_upto.counter() > 0 && ends.last() != Some(&logged_upto) {
+            // That log was removed since the learner came: sending has to fail.
+            ends.push(logged_upto);
         }
-        (!ends.is_empty()).then_some(Item::Entries { after, ends })
+        let is_wanted = |txn: &&ProposedTxn| after < txn.zxid && txn.zxid <= upto;
+        let recent: Vec<_> = self.recent.iter().filter(is_wanted).cloned().collect();
+        (!ends.is_empty() || !recent.is_empty()).then_some(Item::Entries { after, ends, recent })
     }
 }

@@ -1,7 +1,5 @@
 //! Whether a leader serves, and what its learners have asked for before it does.
 
-use std::collections::BTreeMap;
-
 use proto::SessionId;
 use zab::leader::LearnerId;
 use zab::wire::ForwardedRequest;
@@ -14,8 +12,6 @@ pub(crate) struct Leading {
     is_serving: bool,
     /// What learners have sent before this server had applied everything.
     early: Vec<(LearnerId, EarlyRequest)>,
-    /// The learners that are sent much more log than the tree holds, and from when that counts as slow.
-    pub(crate) wasteful_replays: BTreeMap<LearnerId, i64>,
 }
 
 /// What a learner has asked for before the leader served.
@@ -44,7 +40,6 @@ impl Leading {
     /// Drops what is kept for a learner that has disconnected.
     pub(crate) fn forget_learner(&mut self, learner: LearnerId) {
         self.early.retain(|(sender, _)| *sender != learner);
-        self.wasteful_replays.remove(&learner);
     }
 
     pub(crate) fn may_begin_serving(&self) -> bool {

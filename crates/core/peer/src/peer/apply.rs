@@ -40,6 +40,7 @@ impl Peer {
                 other => self.answer_in_turn(other, tree, watches),
             }
         }
+        self.offer_tree(tree);
         if self.pipeline.has_ready(self.committed_upto()) {
             // The slice is used up, and the steps below need a tree with all commits.
             return;
@@ -52,7 +53,7 @@ impl Peer {
             self.begin_serving(tree, watches);
         }
         if self.wants_snapshot() {
-            self.snapshot(tree);
+            self.snapshots.start(tree, &self.sessions);
         }
     }
 
@@ -325,25 +326,6 @@ impl Peer {
     // Snapshots.
 
     pub(super) fn wants_snapshot(&self) -> bool {
-        self.snapshots.has_ended() || (self.snapshots.is_due() && self.may_snapshot(self.applied))
-    }
-
-    /// Whether a tree that ends at `applied` holds only what is committed. A leader may need a snapshot
-    /// before it serves, for the very learner that would complete its quorum. It takes only one that it
-    /// could have taken while it last served.
-    fn may_snapshot(&self, applied: Zxid) -> bool {
-        self.is_tree_decided() || (self.is_leading() && self.served_upto == Some(applied))
-    }
-
-    /// Ends the snapshot that the driver has finished, and begins the next one if it is due.
-    fn snapshot(&mut self, tree: &mut DataTree) {
-        if self.snapshots.has_ended() {
-            self.snapshots.finish(tree);
-        }
-        // `wants_snapshot` must not go on asking for a snapshot that this refuses.
-        self.applied = tree.last_processed();
-        if self.snapshots.is_due() && self.may_snapshot(self.applied) {
-            self.snapshots.start(tree, &self.sessions);
-        }
+        self.snapshots.is_due() && self.is_tree_decided()
     }
 }

@@ -7,17 +7,18 @@
 //! | `requests.rs` | a request, until it is proposed, forwarded or queued |
 //! | `apply.rs` | commits to the tree, and the replies, read barriers and snapshots that follow |
 //! | `roles.rs` | the inputs and outputs of [`Member`], with its disk commands |
+//! | `sent_history.rs` | what a learner gets from the files, and what from memory |
 //! | `leader_change.rs` | the end of one role, the kept clients, and the start of the next |
 //! | `out_of_contact.rs` | the clients of a server that keeps its role without a quorum's heartbeats |
 
 mod apply;
 mod clients;
 mod leader_change;
-mod long_replays;
 mod out_of_contact;
 mod own_requests;
 mod requests;
 mod roles;
+mod sent_history;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -87,8 +88,6 @@ pub struct Peer {
     now: Now,
     /// The tree's last zxid at the time of the last input.
     applied: Zxid,
-    /// Where the tree ended when this server last served with a quorum.
-    served_upto: Option<Zxid>,
 }
 
 /// The parts that only a member of an ensemble has.
@@ -159,7 +158,6 @@ impl Peer {
             notices: Vec::new(),
             now,
             applied: restored.last_zxid,
-            served_upto: None,
             settings,
         }
     }
@@ -209,9 +207,7 @@ impl Peer {
         }
         self.now = now;
         self.applied = tree.last_processed();
-        if self.is_tree_decided() {
-            self.served_upto = Some(self.applied);
-        }
+        self.offer_tree(tree);
         self.snapshots.set_time(now.monotonic_ms);
         self.update_access_control();
         if let Some(input) = self.hold(input) {
@@ -442,17 +438,14 @@ impl Peer {
             _ if self.ensemble.is_none() => {}
             Input::SnapshotWritten { zxid, bytes, digest } => {
                 self.ensemble_mut().history.snapshot_written(zxid, bytes, digest);
-                self.restart_long_replays();
             }
             Input::Reconfigure(request) => self.reconfigure(*request, tree),
             Input::Member(input) => self.handle_member_input(input, tree),
             Input::Drained => self.drained(tree),
             Input::Purged { first } => self.ensemble_mut().history.purged(first),
-            Input::LogUnreadable { after } => {
-                self.ensemble_mut().history.log_unreadable(after);
-                self.replace_files_upto(after);
-            }
-            Input::SnapshotUnreadable { zxid } => self.replace_files_upto(zxid),
+            Input::LogUnreadable { after } => self.log_unreadable(after),
+            Input::SnapshotUnreadable { zxid } => self.snapshot_unreadable(zxid),
+            Input::FilesHang { learner, from } => self.files_hang(learner, from),
             Input::Timeout => self.member_timeout(tree),
         }
     }

@@ -30,7 +30,7 @@ use crate::write::memory_budget::MemoryGrowth;
 use crate::write::pending::{Origin, Pending};
 use crate::write::prep::Prep;
 use crate::write::submission::{Prepared, Submission};
-use crate::{CloseReason, ConnId, Forwarded, NotKept, Output, Reconfigure, RequestBatch};
+use crate::{CloseReason, ConnId, Forwarded, NotKept, Reconfigure, RequestBatch};
 
 impl Peer {
     pub(super) fn client_requests(&mut self, batch: RequestBatch, tree: &DataTree) {
@@ -530,8 +530,7 @@ impl Peer {
         if self.upstream().refuses_on_request {
             return self.forward(refusal_of(request));
         }
-        self.feed(member::Input::Leader(leader::Input::Disconnected(observer)));
-        self.emit(Output::CloseLearner(observer, Closed::SessionMoved));
+        self.close_learner(observer, Closed::SessionMoved);
     }
 
     /// Takes the leader's answer to the oldest forwarded sync.

@@ -43,7 +43,6 @@ impl Peer {
                 }
                 self.forget_learner(*learner);
             }
-            member::Input::Leader(leader::Input::TransferProgress(_)) => self.review_replays(),
             member::Input::Learner(learner::Input::SnapshotReceived { digest }) => {
                 self.ensemble_mut().history.snapshot_received(*digest);
             }
@@ -103,6 +102,13 @@ impl Peer {
         if let Role::Leading(leading) = &mut self.ensemble_mut().role {
             leading.forget_learner(learner);
         }
+    }
+
+    /// Closes the connection of a learner, for a reason that the member does not know of.
+    pub(super) fn close_learner(&mut self, learner: LearnerId, why: leader::Closed) {
+        self.forget_learner(learner);
+        self.feed(member::Input::Leader(leader::Input::Disconnected(learner)));
+        self.emit(Output::CloseLearner(learner, why));
     }
 
     fn report_digests(&mut self, tree: &DataTree) {
@@ -174,12 +180,7 @@ impl Peer {
     fn on_leader_output(&mut self, output: leader::Output, tree: &DataTree) {
         use leader::Output as Out;
         match output {
-            Out::ToLearner(learner, item) => {
-                if let Some(item) = self.ensemble().history.with_real_entries(item) {
-                    self.note_replay(learner, &item, tree);
-                    self.emit(Output::ToLearner(learner, item));
-                }
-            }
+            Out::ToLearner(learner, item) => self.send_to_learner(learner, item, tree),
             Out::Close(learner, why) => {
                 self.forget_learner(learner);
                 self.emit(Output::CloseLearner(learner, why));
@@ -367,14 +368,6 @@ impl Peer {
                 self.ensemble_mut().history.note_durable(Durable::Log { upto });
                 self.feed(member::Input::Durable(Durable::Log { upto }));
             }
-        }
-    }
-
-    /// Learners are served from files, but the tree has everything: a snapshot is taken, unless
-    /// there is one later than `zxid`.
-    pub(super) fn replace_files_upto(&mut self, zxid: Zxid) {
-        if !self.ensemble().history.has_snapshot_after(zxid) {
-            self.snapshots.want_repair();
         }
     }
 }

@@ -183,11 +183,11 @@ pub fn walk(
     tree: &DataTree,
     cursor: &mut SnapshotCursor,
     budget: usize,
-    acls: &[(i64, AclList)],
+    plan: &tree::SnapshotPlan,
     into: &mut Dump,
 ) -> bool {
-    tree.walk_snapshot(cursor, budget, &mut |node| {
-        let acl = match acls.iter().find(|(key, _)| *key == node.acl_key) {
+    tree.walk_snapshot(plan, cursor, budget, &mut |node| {
+        let acl = match plan.acls.iter().find(|(key, _)| *key == node.acl_key) {
             Some((_, list)) => list.clone(),
             None if node.acl_key == -1 => AclList::open(),
             None => panic!("{} has ACL {} that is not in the plan", node.path, node.acl_key),
@@ -201,13 +201,12 @@ pub fn walk(
 }
 
 /// What a tree is after it was written and read.
-pub fn reload(tree: &mut DataTree) -> DataTree {
-    let plan = tree.begin_snapshot().expect("no snapshot is running");
+pub fn reload(tree: &DataTree) -> DataTree {
+    let plan = tree.begin_snapshot();
     let mut loader = Loader::new(tree.options(), &plan.acls);
-    tree.walk_snapshot(&mut SnapshotCursor::default(), usize::MAX, &mut |node| {
+    tree.walk_snapshot(&plan, &mut SnapshotCursor::default(), usize::MAX, &mut |node| {
         loader.node(node.path, node.data, node.acl_key, node.stat).expect(node.path);
     });
-    drop(tree.end_snapshot());
     loader.finish(plan.zxid, Some(plan.digest)).expect("a whole snapshot")
 }
 

@@ -4,7 +4,8 @@ use proto::{ServerId, SessionId, Zxid};
 use thiserror::Error;
 
 use crate::disk::{DiskCommand, Durable};
-use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload};
+use crate::history::Snapshot;
+use crate::wire::{ForwardedRequest, FromLeader, FromLearner, Payload, ProposedTxn};
 use crate::{Epoch, PeerMisbehaved, TransferError};
 use membership::Configuration;
 
@@ -26,8 +27,6 @@ pub enum Input {
     TransferProgress(LearnerId),
     /// All of an [`Item::Entries`] was sent to a learner.
     EntriesSent(LearnerId),
-    /// Whether this server's disk has stopped delivering the history that a learner is to be sent.
-    HistoryHangs(bool),
     /// A disk command has completed.
     Durable(Durable),
     /// A transaction that was made for [`super::Leader::next_zxid`].
@@ -92,21 +91,31 @@ pub enum Input {
 pub enum Item {
     /// A packet.
     Packet(FromLeader),
-    /// Every entry of the log after `after` up to the last of `ends`, each as PROPOSAL and COMMIT.
+    /// Every entry of the log after `after` up to the last of `ends`, and then `recent`, each as
+    /// PROPOSAL and COMMIT.
     Entries {
         /// The position before the first entry to send.
         after: Zxid,
-        /// Entries that have to be among them, in order.
+        /// Entries that have to be among those from the log, in order. If there are none, no file is read.
         ends: Vec<Zxid>,
+        /// The entries that are still in memory, and may not be on the disk yet.
+        recent: Vec<ProposedTxn>,
     },
-    /// A SNAP packet for `zxid`, then the snapshot itself with its signature.
+    /// A SNAP packet for `zxid`, then the content of the snapshot file with its signature.
     Snapshot {
         /// The last zxid in the snapshot, which holds nothing later.
         zxid: Zxid,
     },
+    /// As [`Item::Snapshot`], but from the tree in memory.
+    Tree(Box<Snapshot>),
 }
 
 impl Item {
+    /// The entries after `after` up to `upto`.
+    pub fn entries(after: Zxid, upto: Zxid) -> Item {
+        Item::Entries { after, ends: vec![upto], recent: Vec::new() }
+    }
+
     /// Its size in the queue, bytes: records are large, the rest is not.
     pub fn size_bytes(&self) -> usize {
         const PACKET_BYTES: usize = 64;
@@ -115,7 +124,9 @@ impl Item {
             | Item::Packet(FromLeader::InformAndActivate { txn, .. }) => {
                 txn.record.len() + PACKET_BYTES
             }
-            Item::Packet(_) | Item::Entries { .. } | Item::Snapshot { .. } => PACKET_BYTES,
+            Item::Packet(_) | Item::Entries { .. } | Item::Snapshot { .. } | Item::Tree(_) => {
+                PACKET_BYTES
+            }
         }
     }
 }
@@ -183,8 +194,10 @@ pub enum Closed {
         proposal: Zxid,
     },
     /// The learner gains by starting again.
-    #[error("a new snapshot is much smaller than the log that it is being sent")]
-    ShorterHistory,
+    #[error(
+        "this server's disk does not deliver its history; the tree is sent from memory instead"
+    )]
+    FilesHang,
     /// The learner is silent.
     #[error("no packet from it within syncLimit")]
     Timeout,

@@ -59,8 +59,6 @@ pub struct Leader {
     pub(super) own_epoch_durable: bool,
     /// Proposals that the local disk has not yet written.
     pub(super) own_unacked: Unacked,
-    /// See [`Input::HistoryHangs`].
-    pub(crate) history_hangs: bool,
     pub(super) proposed: Zxid,
     pub(super) committed: Zxid,
     pub(super) applied: Zxid,
@@ -165,7 +163,6 @@ impl Leader {
             heartbeat: HeartbeatTimer::start(now_ms, limits.heartbeat_timeout_ms),
             own_epoch_durable: false,
             own_unacked: Unacked::default(),
-            history_hangs: false,
             proposed: own.last,
             committed: own.last,
             applied: Zxid::ZERO,
@@ -211,7 +208,6 @@ impl Leader {
             }
             Input::TransferProgress(learner) => self.transferred(now_ms, learner),
             Input::EntriesSent(learner) => self.catch_up(now_ms, learner),
-            Input::HistoryHangs(hangs) => self.history_hangs = hangs,
             Input::Durable(durable) => self.durable(now_ms, durable, history),
             Input::Propose { zxid, record } => self.propose(now_ms, ProposedTxn { zxid, record }),
             Input::Sync { asker, after } => self.sync(asker, after),

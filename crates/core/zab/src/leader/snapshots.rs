@@ -20,18 +20,6 @@ impl Leader {
         matches!(stage, Some(Stage::Synchronizing { by_snapshot: true, .. }))
     }
 
-    /// Whether this learner has yet to acknowledge the history that it was sent.
-    pub fn is_synchronizing(&self, learner: LearnerId) -> bool {
-        let stage = self.peers.get(&learner).map(|peer| peer.stage);
-        matches!(stage, Some(Stage::Synchronizing { .. }))
-    }
-
-    /// Whether this learner is Apache ZooKeeper.
-    pub fn is_java(&self, learner: LearnerId) -> bool {
-        let identity = self.peers.get(&learner).and_then(|peer| peer.identity);
-        identity.is_some_and(|identity| identity.extension.is_none())
-    }
-
     /// When a learner that ends at `last` gets a snapshot.
     pub(super) fn snapshot_use(&self, peer: &Peer, last: Zxid) -> SnapshotUse {
         let extension = peer.identity.and_then(|identity| identity.extension);

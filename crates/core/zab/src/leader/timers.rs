@@ -136,14 +136,12 @@ impl Leader {
 
     /// A proposal that the local disk has not written within syncLimit, if it is committed or the
     /// followers are a quorum by themselves. The ensemble is better off with another leader then.
-    /// A follower that has not joined may be at fault itself, unless this disk keeps it waiting.
+    /// A follower that has not joined may be at fault itself, and does not count.
     fn overdue_on_own_disk(&self, now_ms: i64) -> Option<Zxid> {
         let overdue = self.own_unacked.overdue(now_ms, self.limits.sync_ms());
-        let can_succeed = |peer: &&Peer| match peer.stage {
-            _ if !self.is_alive(now_ms, peer) => false,
-            Stage::Synchronized | Stage::Serving => true,
-            Stage::Synchronizing { .. } => self.history_hangs,
-            _ => false,
+        let can_succeed = |peer: &&Peer| {
+            matches!(peer.stage, Stage::Synchronized | Stage::Serving)
+                && self.is_alive(now_ms, peer)
         };
         let follows = |server| {
             self.peers.values().filter(can_succeed).any(|peer| peer.counted_as() == Some(server))

@@ -188,10 +188,8 @@ impl Member {
     pub(super) fn is_deserted(&self, own: &Report, leader: ServerId) -> bool {
         let voters = self.reports.voters(&self.quorums, self.me, own);
         let was_cut_off = own.at_ms < self.health.cut_off_until_ms;
-        // A server that serves risks no election that may fail. Only a leader can know that a voter fails
-        // to join because of the leader's disk.
-        let needs_proof =
-            self.serves() && !self.leader().is_some_and(|leader| leader.history_hangs);
+        // A server that serves risks no election that may fail.
+        let needs_proof = self.serves();
         rules::is_deserted(&voters, leader, self.answer_ms(), was_cut_off, needs_proof)
     }
 
@@ -268,7 +266,6 @@ impl Member {
                 let is_late = now_ms - self.role_began_ms >= self.settings.limits.patience_ms();
                 leader.out_of_contact_since_ms().is_some()
                     || (is_late && !leader.was_established())
-                    || leader.history_hangs
                     || self.is_starved()
             }
             Role::Learning { .. } => self.health.waits_for.is_some(),

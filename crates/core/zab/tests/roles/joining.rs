@@ -51,7 +51,7 @@ fn commit(counter: u32) -> Item {
 }
 
 pub fn entries(after: u32, upto: u32) -> Item {
-    Item::Entries { after: Zxid::new(2, after), ends: vec![Zxid::new(2, upto)] }
+    Item::entries(Zxid::new(2, after), Zxid::new(2, upto))
 }
 
 #[test]

@@ -159,7 +159,7 @@ fn newleader_follows_the_whole_history() {
     let want = [
         Output::Disk(DiskCommand::PersistCurrentEpoch(Epoch(2))),
         to(A, FromLeader::Diff { zxid: LAST }),
-        Output::ToLearner(A, Item::Entries { after: Zxid::new(1, 1), ends: vec![LAST] }),
+        Output::ToLearner(A, Item::entries(Zxid::new(1, 1), LAST)),
         to(A, FromLeader::NewLeader { epoch: Epoch(2), config }),
     ];
     assert_eq!(got, want);

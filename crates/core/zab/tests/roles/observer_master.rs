@@ -84,7 +84,7 @@ fn an_observer_gets_what_it_misses_and_then_what_is_committed() {
     let config = Some(ConfigText::new("version=0"));
     let want = [
         to(A, FromLeader::Diff { zxid: LAST }),
-        Output::ToLearner(A, Item::Entries { after: Zxid::new(2, 1), ends: vec![LAST] }),
+        Output::ToLearner(A, Item::entries(Zxid::new(2, 1), LAST)),
         to(A, FromLeader::NewLeader { epoch: Epoch(2), config }),
     ];
     assert_eq!(got, want);
@@ -120,7 +120,7 @@ fn a_commit_that_goes_beyond_an_observer_brings_what_it_misses() {
     let got = script.commit(6, None);
     let (after, upto) = (Zxid::new(2, 4), Zxid::new(2, 6));
     assert_eq!(got[0], to(A, FromLeader::Diff { zxid: upto }));
-    assert_eq!(got[1], Output::ToLearner(A, Item::Entries { after, ends: vec![upto] }));
+    assert_eq!(got[1], Output::ToLearner(A, Item::entries(after, upto)));
 }
 
 #[test]

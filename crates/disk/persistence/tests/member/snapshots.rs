@@ -12,8 +12,8 @@ const LEADER: Option<ServerId> = Some(ServerId(3));
 
 /// Writes a snapshot whose stated digest is off by `error`; returns the digest of its nodes.
 pub(super) fn write_snapshot(files: &Files, error: i64) -> storage::Result<i64> {
-    let mut tree = files.load(Scope::Everything).unwrap().tree;
-    let mut plan = tree.begin_snapshot().unwrap();
+    let tree = files.load(Scope::Everything).unwrap().tree;
+    let mut plan = tree.begin_snapshot();
     plan.digest.digest += error;
     let mut job = SnapshotJob::begin(files, &peer::Snapshot { plan, sessions: Vec::new() })?;
     job.collect(&tree, 100);

@@ -51,7 +51,7 @@ pub struct Contents {
 
 impl Contents {
     pub(super) fn of(
-        mut tree: DataTree,
+        tree: DataTree,
         sessions: &BTreeSet<SessionId>,
         quota_drifts: Vec<QuotaDrift>,
     ) -> Self {
@@ -71,10 +71,10 @@ impl Contents {
         let dead = tree.sessions_with_ephemerals().filter(|session| !sessions.contains(session));
         contents.orphans = dead.flat_map(|session| tree.ephemerals(session)).collect();
         // A snapshot is the way to walk through a tree.
-        let _ = tree.begin_snapshot();
+        let plan = tree.begin_snapshot();
         let mut cursor = SnapshotCursor::default();
         let mut look = |node: SnapshotNode<'_>| contents.look(&tree, &node);
-        while !tree.walk_snapshot(&mut cursor, NODES_AT_ONCE, &mut look) {}
+        while !tree.walk_snapshot(&plan, &mut cursor, NODES_AT_ONCE, &mut look) {}
         contents.large_nodes.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
         contents.large_nodes.truncate(EXAMPLES_MAX);
         contents.long_lists.sort_by(|a, b| b.2.cmp(&a.2).then_with(|| a.0.cmp(&b.0)));

@@ -15,6 +15,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use proto::Zxid;
+use zab::history::Snapshot;
 use zab::leader::LearnerId;
 use zab::wire::FromLearner;
 
@@ -49,21 +50,28 @@ pub enum LearnerEvent {
 
 /// Supplies the history that learners lack. Called on their writer threads.
 pub trait HistorySource: Send + Sync {
-    /// Passes each entry of [`zab::leader::Item::Entries`] to `each`: its zxid, and the record with
-    /// header, body and digest.
+    /// Passes each logged entry of [`zab::leader::Item::Entries`] to `each`: its zxid, and the record
+    /// with header, body and digest.
     ///
     /// # Errors
     /// The reason for the log, also when `each` fails.
     fn entries(
         &self,
+        learner: LearnerId,
         after: Zxid,
         ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String>;
 
-    /// Writes the snapshot of exactly this zxid, followed by its signature.
+    /// Writes the snapshot file of exactly this zxid, followed by its signature.
     ///
     /// # Errors
     /// The reason for the log, also when `out` fails.
-    fn snapshot(&self, zxid: Zxid, out: &mut dyn Write) -> Result<(), String>;
+    fn snapshot(&self, learner: LearnerId, zxid: Zxid, out: &mut dyn Write) -> Result<(), String>;
+
+    /// Writes a snapshot from the tree in memory, followed by its signature.
+    ///
+    /// # Errors
+    /// The reason for the log, also when `out` fails.
+    fn tree(&self, snapshot: &Snapshot, out: &mut dyn Write) -> Result<(), String>;
 }

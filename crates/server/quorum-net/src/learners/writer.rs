@@ -61,18 +61,27 @@ impl Encoder<Item> for ToLearner<'_> {
         match item {
             // `encode` handles packets.
             Item::Packet(_) => Ok(()),
-            Item::Entries { after, ends } => {
+            Item::Entries { after, ends, recent } => {
                 transfer(context, learner, out, |out| {
                     let mut put = |zxid, record: &[u8]| put_entry(out, zxid, record);
-                    context.history.entries(after, &ends, &mut put)
+                    if !ends.is_empty() {
+                        context.history.entries(learner.id, after, &ends, &mut put)?;
+                    }
+                    let sent = recent.iter().try_for_each(|txn| put(txn.zxid, &txn.record));
+                    sent.map_err(|error| error.to_string())
                 })?;
                 context.emit(LearnerEvent::EntriesSent(learner.id));
                 Ok(())
             }
             Item::Snapshot { zxid } => {
-                learner.tracker.sent(PacketKind::Snap);
-                FromLeader::Snap { zxid }.to_packet().encode(out.bytes());
-                transfer(context, learner, out, |out| context.history.snapshot(zxid, out))
+                put_snap(learner, zxid, out);
+                transfer(context, learner, out, |out| {
+                    context.history.snapshot(learner.id, zxid, out)
+                })
+            }
+            Item::Tree(snapshot) => {
+                put_snap(learner, snapshot.plan.zxid, out);
+                transfer(context, learner, out, |out| context.history.tree(&snapshot, out))
             }
         }
     }
@@ -94,6 +103,11 @@ fn transfer(
     // The read timeout starts again now.
     learner.note_transfer();
     result
+}
+
+fn put_snap(learner: &Learner, zxid: Zxid, out: &mut OutBuffer<Writer>) {
+    learner.tracker.sent(PacketKind::Snap);
+    FromLeader::Snap { zxid }.to_packet().encode(out.bytes());
 }
 
 /// Writes a committed entry as PROPOSAL and COMMIT.

@@ -42,6 +42,7 @@ struct Nothing;
 impl HistorySource for Nothing {
     fn entries(
         &self,
+        _: zab::leader::LearnerId,
         _: Zxid,
         _: &[Zxid],
         _: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
@@ -49,7 +50,16 @@ impl HistorySource for Nothing {
         Ok(())
     }
 
-    fn snapshot(&self, _: Zxid, _: &mut dyn Write) -> Result<(), String> {
+    fn tree(&self, _: &zab::history::Snapshot, _: &mut dyn Write) -> Result<(), String> {
+        Err("there is none".to_owned())
+    }
+
+    fn snapshot(
+        &self,
+        _: zab::leader::LearnerId,
+        _: Zxid,
+        _: &mut dyn Write,
+    ) -> Result<(), String> {
         Err("there is none".to_owned())
     }
 }

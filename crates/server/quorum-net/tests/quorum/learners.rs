@@ -38,6 +38,7 @@ pub struct History;
 impl HistorySource for History {
     fn entries(
         &self,
+        _: LearnerId,
         after: Zxid,
         ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
@@ -49,7 +50,16 @@ impl HistorySource for History {
         Ok(())
     }
 
-    fn snapshot(&self, zxid: Zxid, out: &mut dyn Write) -> Result<(), String> {
+    fn tree(&self, _: &zab::history::Snapshot, _: &mut dyn Write) -> Result<(), String> {
+        Err("there is none".to_owned())
+    }
+
+    fn snapshot(
+        &self,
+        _: LearnerId,
+        zxid: Zxid,
+        out: &mut dyn Write,
+    ) -> Result<(), String> {
         if zxid != Zxid::new(1, 5) {
             return Err(format!("there is no snapshot {zxid:?}"));
         }
@@ -169,7 +179,7 @@ fn a_snapshot_and_old_entries_come_between_packets() {
     let items = vec![
         Item::Packet(commit(100)),
         Item::Snapshot { zxid: after },
-        Item::Entries { after, ends: vec![upto] },
+        Item::entries(after, upto),
         Item::Packet(FromLeader::UpToDate),
     ];
     leader.send(learner, items);

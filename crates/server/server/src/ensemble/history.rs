@@ -4,8 +4,9 @@ use std::fmt::Display;
 use std::io::{self, Read, Write};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
+use std::time::Duration;
 
-use peer::{Input, Peer};
+use peer::{Input, Peer, Snapshot};
 use persistence::Files;
 use proto::Zxid;
 use queues::Mailbox;
@@ -13,33 +14,39 @@ use quorum_net::{HistorySink, HistorySource};
 use storage::EntriesError;
 use storage::snapshot::TransferError;
 use tracing::{error, warn};
-use zab::{leader, member};
+use zab::leader::LearnerId;
+use zab::member;
 
 use super::read_watch::{ReadWatch, Watched};
-use crate::pipeline::{CoreHandle, DurableZxid, LogMessage};
+use crate::pipeline::{CoreHandle, LogMessage};
+use crate::shared::Shared;
+
+/// Files that deliver nothing for this long hang.
+const HANG: Duration = Duration::from_secs(1);
+/// A large tree takes long to send in their place, so the wait is longer by a second for each this much.
+const TREE_BYTES_A_SECOND: usize = 50 << 20;
 
 /// Reads history for learners and stores the leader's snapshot.
 pub(crate) struct History {
     pub(crate) core: CoreHandle,
     pub(crate) files: Files,
     pub(crate) log_thread: Arc<Mailbox<LogMessage>>,
-    pub(crate) durable: Arc<DurableZxid>,
+    pub(crate) shared: Arc<Shared>,
 }
 
 impl HistorySource for History {
     fn entries(
         &self,
+        learner: LearnerId,
         after: Zxid,
         ends: &[Zxid],
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String> {
-        let sent = self.watched(|watch| {
-            self.durable.wait_for(ends.last().copied().unwrap_or(after)).map(|()| {
-                let mut each = |zxid, record: &[u8]| watch.writing(|| each(zxid, record));
-                self.files.entries(after, ends, &mut each)
-            })
+        let sent = self.watched(learner, after, |watch| {
+            self.files
+                .entries(after, ends, &mut |zxid, record| watch.writing(|| each(zxid, record)))
         });
-        sent.map_err(|timeout| timeout.to_string())?.map_err(|error| {
+        sent.map_err(|error| {
             if let EntriesError::BeginningMissing { .. } = error {
                 self.forget_purged();
             }
@@ -50,8 +57,10 @@ impl HistorySource for History {
         })
     }
 
-    fn snapshot(&self, zxid: Zxid, out: &mut dyn Write) -> Result<(), String> {
-        let sent = self.watched(|watch| self.files.send_snapshot(zxid, &mut Watched(watch, out)));
+    fn snapshot(&self, learner: LearnerId, zxid: Zxid, out: &mut dyn Write) -> Result<(), String> {
+        let sent = self.watched(learner, zxid, |watch| {
+            self.files.send_snapshot(zxid, &mut Watched(watch, out))
+        });
         sent.map_err(|error| {
             if let TransferError::Storage(error) = &error {
                 self.unreadable(Input::SnapshotUnreadable { zxid }, error);
@@ -59,22 +68,30 @@ impl HistorySource for History {
             error.to_string()
         })
     }
+
+    fn tree(&self, snapshot: &Snapshot, out: &mut dyn Write) -> Result<(), String> {
+        self.files.send_tree(snapshot, || self.shared.tree(), out).map_err(|error| {
+            if let TransferError::Storage(storage::Error::WrongTree { .. }) = error {
+                self.core.post(Input::Member(member::Input::FailedCheck));
+            }
+            error.to_string()
+        })
+    }
 }
 
 impl History {
-    /// Runs a transfer, and tells the leader while the disk holds it up.
-    fn watched<T>(&self, transfer: impl FnOnce(&ReadWatch) -> T) -> T {
-        let report = |hangs| {
-            self.core.post(Input::Member(member::Input::Leader(leader::Input::HistoryHangs(hangs))))
-        };
-        ReadWatch::run(report, transfer)
+    /// Runs a transfer from the files, and tells the core if the disk holds it up.
+    fn watched<T>(&self, learner: LearnerId, from: Zxid, send: impl FnOnce(&ReadWatch) -> T) -> T {
+        let tree_seconds = self.shared.tree().memory_bytes() / TREE_BYTES_A_SECOND;
+        let patience = HANG + Duration::from_secs(tree_seconds as u64);
+        ReadWatch::run(patience, || self.core.post(Input::FilesHang { learner, from }), send)
     }
 
     /// Reports unreadable history. The learner reconnects and is synchronized another way.
     fn unreadable(&self, what: Input, why: &dyn Display) {
         warn!(
-            "Cannot read this server's history to synchronize a learner: {why}. A newer snapshot \
-             is tried instead; check the files with `oxkeeper doctor`"
+            "Cannot read this server's history to synchronize a learner: {why}. The tree in memory \
+             or a newer snapshot is sent instead; check the files with `oxkeeper doctor`"
         );
         self.core.post(what);
     }

@@ -1,7 +1,7 @@
 //! Notices that the disk has stopped delivering the history that a learner is being sent.
 //!
-//! A transfer that stands still waits either for the disk or for the learner's link. Only the first
-//! shows that another leader would do better.
+//! A transfer that stands still waits either for the disk or for the learner's link. Only in the first
+//! case does it help to send the tree from memory.
 
 use std::io::{self, Write};
 use std::sync::atomic::AtomicU64;
@@ -10,34 +10,33 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
-/// A disk that delivers nothing for this long hangs.
-const HANG: Duration = Duration::from_secs(1);
+/// The patience is used up in this many checks. A pause of the whole process counts as one.
+const CHECKS: u32 = 4;
 
 /// Counts how often a transfer has begun or ended a write to its learner. It is odd during a write.
 #[derive(Default)]
 pub(super) struct ReadWatch(AtomicU64);
 
 impl ReadWatch {
-    /// Runs a transfer, which passes each write through [`ReadWatch::writing`]. `report` gets `true` for
-    /// each second in which the disk hangs, and `false` afterwards.
-    pub(super) fn run<T>(report: impl Fn(bool) + Sync, transfer: impl FnOnce(&Self) -> T) -> T {
+    /// Runs a transfer, which passes each write through [`ReadWatch::writing`]. `report` is called once
+    /// if the disk has delivered nothing for `patience`.
+    pub(super) fn run<T>(
+        patience: Duration,
+        report: impl FnOnce() + Send,
+        transfer: impl FnOnce(&Self) -> T,
+    ) -> T {
         let watch = ReadWatch::default();
         let (running, ended) = mpsc::channel::<()>();
         thread::scope(|scope| {
-            let (watch, report) = (&watch, &report);
+            let watch = &watch;
             let observe = move || {
-                let (mut before, mut hangs) = (0, false);
-                loop {
-                    let is_running = ended.recv_timeout(HANG) == Err(RecvTimeoutError::Timeout);
+                let (mut before, mut still) = (0, 0);
+                while ended.recv_timeout(patience / CHECKS) == Err(RecvTimeoutError::Timeout) {
                     let steps = watch.0.load(Relaxed);
-                    let hung = hangs;
-                    hangs = is_running && steps == before && steps.is_multiple_of(2);
+                    still = if steps == before && steps.is_multiple_of(2) { still + 1 } else { 0 };
                     before = steps;
-                    if hangs || hung {
-                        report(hangs);
-                    }
-                    if !is_running {
-                        return;
+                    if still == CHECKS {
+                        return report();
                     }
                 }
             };
@@ -77,13 +76,14 @@ mod tests {
     #[test]
     fn only_a_wait_outside_a_write_is_reported() {
         let (report, reports) = mpsc::channel();
+        let patience = Duration::from_secs(1);
         ReadWatch::run(
-            |hangs| report.send(hangs).unwrap(),
+            patience,
+            move || report.send(()).unwrap(),
             |watch| {
-                assert!(watch.writing(|| reports.recv_timeout(3 * HANG)).is_err());
-                assert_eq!(reports.recv(), Ok(true));
+                assert!(watch.writing(|| reports.recv_timeout(3 * patience)).is_err());
+                assert_eq!(reports.recv(), Ok(()));
             },
         );
-        assert_eq!(reports.try_iter().last(), Some(false));
     }
 }

@@ -15,7 +15,6 @@ use tracing::{error, warn};
 use zab::member;
 
 use super::core::CoreHandle;
-use super::durable::DurableZxid;
 use super::full_disk::FullDisk;
 use super::messages::LogMessage;
 use super::recovery;
@@ -28,15 +27,8 @@ use crate::shared::Shared;
 /// A backlog is written in batches of about this size, which bounds the log's write buffer.
 const BATCH_MAX_BYTES: usize = 16 << 20;
 
-/// What the log thread does only in an ensemble.
-pub(crate) struct MemberLog {
-    /// How far learners may read the log.
-    pub(crate) durable: Arc<DurableZxid>,
-    /// Stores the server list, in order with the log.
-    pub(crate) write_view: WriteView,
-}
-
-type WriteView = Box<dyn FnMut(&View) -> Result<(), storage::Error> + Send>;
+/// Stores the server list of an ensemble, in order with the log.
+pub(crate) type WriteView = Box<dyn FnMut(&View) -> Result<(), storage::Error> + Send>;
 
 /// The thread that writes the transaction log, with group commit: everything that queues up during
 /// one fsync is the next batch.
@@ -45,7 +37,7 @@ pub(crate) struct LogThread {
     inbox: Arc<Mailbox<LogMessage>>,
     disk: Disk,
     core: CoreHandle,
-    member: Option<MemberLog>,
+    write_view: Option<WriteView>,
     failures: FailureSink,
     deletions: Deletions,
     is_damaged: bool,
@@ -59,7 +51,7 @@ impl LogThread {
         inbox: Arc<Mailbox<LogMessage>>,
         disk: Disk,
         core: CoreHandle,
-        member: Option<MemberLog>,
+        write_view: Option<WriteView>,
         failures: FailureSink,
     ) -> Self {
         shared.stats.data_repairs.store(disk.repairs(), Relaxed);
@@ -68,7 +60,7 @@ impl LogThread {
             inbox,
             disk,
             core,
-            member,
+            write_view,
             failures,
             deletions: Deletions::default(),
             is_damaged: false,
@@ -195,11 +187,6 @@ impl LogThread {
 
     fn committed(&self, stats: &CommitStats) {
         if let Some(upto) = stats.upto {
-            if let Some(member) = &self.member
-                && !self.disk.is_staging()
-            {
-                member.durable.set(upto);
-            }
             self.shared.metrics.logged(upto, &self.shared.clock);
             self.core.run(stats.records, Input::LogDurable { upto });
         }
@@ -246,14 +233,6 @@ impl LogThread {
             let restored = recovery::share(&self.shared, loaded, started.elapsed());
             self.core.run(0, Input::Reloaded(Box::new(restored)));
         }
-        let changed_upto = match durable {
-            zab::disk::Durable::Truncated { to } => Some(to),
-            zab::disk::Durable::Snapshot { upto } => Some(upto),
-            _ => None,
-        };
-        if let (Some(member), Some(upto)) = (&self.member, changed_upto) {
-            member.durable.set(upto);
-        }
         self.core.run(0, Input::Member(member::Input::Durable(durable)));
         Ok(())
     }
@@ -282,10 +261,10 @@ impl LogThread {
     /// Holds the log and the epochs back until the disk has space: acknowledging them may commit
     /// the pending server list. Any other failure is fatal, as for the log.
     fn write_view(&mut self, view: &View) -> Result<(), ExecuteError> {
-        let Some(member) = &mut self.member else { return Ok(()) };
+        let Some(write_view) = &mut self.write_view else { return Ok(()) };
         let mut full =
             FullDisk::new(&self.shared, "this server logs no writes until space is freed");
-        while let Err(error) = (member.write_view)(view) {
+        while let Err(error) = write_view(view) {
             if !error.is_disk_full() {
                 return Err(error.into());
             }

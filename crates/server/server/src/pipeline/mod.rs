@@ -1,7 +1,6 @@
 //! The write path: the core, which runs the peer, and the threads that do its disk work.
 
 mod core;
-mod durable;
 mod full_disk;
 pub(crate) mod history_id;
 mod log_thread;
@@ -15,8 +14,7 @@ mod snapshot_thread;
 mod tree_builder;
 
 pub(crate) use self::core::{Core, CoreHandle};
-pub(crate) use durable::DurableZxid;
-pub(crate) use log_thread::{LogThread, MemberLog};
+pub(crate) use log_thread::{LogThread, WriteView};
 pub(crate) use messages::LogMessage;
 pub(crate) use outputs::Outputs;
 pub(crate) use purge::{PurgeThread, purge_if_full};

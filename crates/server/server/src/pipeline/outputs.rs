@@ -74,7 +74,6 @@ impl Outputs {
                     self.log.push(LogMessage::Roll(done));
                     self.snapshots.begin(snapshot, is_logged);
                 }
-                Output::SnapshotEnded(ended) => self.snapshots.discard(ended),
                 Output::Notice(notice) => {
                     notices::report(&notice, &shared.metrics, &shared.events, &shared.status);
                     if let Notice::Member(Removed) = notice {

@@ -166,9 +166,7 @@ fn write(
     dir: &Path,
     uploaded: &mut Uploaded,
 ) -> Result<SnapshotFile, storage::Error> {
-    let Some(plan) = uploaded.tree.begin_snapshot() else {
-        unreachable!("the tree is nobody else's")
-    };
+    let plan = uploaded.tree.begin_snapshot();
     let options = settings::snapshot(&shared.config);
     let vfs = Arc::new(OsVfs);
     let mut writer =
@@ -177,13 +175,12 @@ fn write(
     let mut result = Ok(());
     let mut is_done = false;
     while !is_done && result.is_ok() {
-        is_done = uploaded.tree.walk_snapshot(&mut cursor, STEP_NODES, &mut |node| {
+        is_done = uploaded.tree.walk_snapshot(&plan, &mut cursor, STEP_NODES, &mut |node| {
             if result.is_ok() {
                 result = writer.node(node.path, node.data.bytes(), node.acl_key, &node.stat);
             }
         });
     }
-    drop(uploaded.tree.end_snapshot());
     result?;
     let file = writer.finish(&SnapshotTail {
         digest: shared.config.tree.digest.then_some(plan.digest),

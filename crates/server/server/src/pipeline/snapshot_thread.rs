@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 use peer::{Input, Snapshot};
 use persistence::{Files, SnapshotJob};
 use tracing::{debug, error};
-use tree::EndedSnapshot;
 
 use crate::observe::events::log_event;
 use crate::observe::metrics::{Basic, Counter};
@@ -59,15 +58,6 @@ impl SnapshotThread {
                 self.shared.snapshots.end(Err(SnapshotError::Thread(Arc::new(error))));
                 (self.to_core)(Input::SnapshotEnded);
             }
-        }
-    }
-
-    /// Frees what the tree kept for a snapshot, which can take a while.
-    pub(crate) fn discard(&self, ended: EndedSnapshot) {
-        let thread = thread::Builder::new().name("snapshot".to_owned());
-        // Without a thread it is dropped here, which is only slower.
-        if let Err(error) = thread.spawn(move || drop(ended)) {
-            debug!("Cannot start a thread to free a snapshot: {error}");
         }
     }
 

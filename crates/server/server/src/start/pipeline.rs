@@ -17,8 +17,8 @@ use crate::epoch_clock;
 use crate::failure::{FailureSink, guarded};
 use crate::observe::events::log_event;
 use crate::pipeline::{
-    Core, CoreHandle, DurableZxid, LogMessage, LogThread, MemberLog, Outputs, QuorumSink,
-    SnapshotThread, recovery,
+    Core, CoreHandle, LogMessage, LogThread, Outputs, QuorumSink, SnapshotThread, WriteView,
+    recovery,
 };
 use crate::settings;
 use crate::shared::Shared;
@@ -111,8 +111,6 @@ impl PipelineBuilder {
         topology: Topology,
     ) -> Result<Pipeline, StartError> {
         let shared = &self.shared;
-        let durable = Arc::new(DurableZxid::default());
-        durable.set(restored.last_zxid);
         let mut views = ViewStore::open(&shared.config, ensemble.view.as_ref());
         let io_threads = self.clients.io_threads();
         let settings = settings::peer(&shared.config, io_threads, shared.limits, self.seed);
@@ -126,7 +124,7 @@ impl PipelineBuilder {
             core: self.core.clone(),
             files: Files { vfs: Arc::new(shared.disk.readers.clone()), ..self.files.clone() },
             log_thread: log.clone(),
-            durable: durable.clone(),
+            shared: shared.clone(),
         });
         info!("LOOKING for a leader");
         shared.status.set_state(State::Electing);
@@ -137,8 +135,7 @@ impl PipelineBuilder {
             .map_err(|source| StartError::System { what: "the election port", source })?;
         let write_view =
             Box::new(move |view: &_| views.iter_mut().try_for_each(|views| views.write(view)));
-        let member = MemberLog { durable, write_view };
-        let pipeline = self.spawn(peer, log, disk, Some(member), Some(Arc::new(links)))?;
+        let pipeline = self.spawn(peer, log, disk, Some(write_view), Some(Arc::new(links)))?;
         self.core.post(Input::Drained);
         Ok(pipeline)
     }
@@ -148,7 +145,7 @@ impl PipelineBuilder {
         peer: Peer,
         inbox: Arc<Mailbox<LogMessage>>,
         disk: Disk,
-        member: Option<MemberLog>,
+        write_view: Option<WriteView>,
         links: Option<Arc<Links>>,
     ) -> Result<Pipeline, StartError> {
         let PipelineBuilder { shared, core, failures, .. } = self;
@@ -161,7 +158,7 @@ impl PipelineBuilder {
         // Before any request, so that the snapshot of the start does not split the first log.
         core.run(0, Input::SnapshotWanted);
         let log =
-            LogThread::new(shared.clone(), inbox, disk, core.clone(), member, failures.clone());
+            LogThread::new(shared.clone(), inbox, disk, core.clone(), write_view, failures.clone());
         let log_thread = spawn("log", guarded("log", failures, move || log.run()))?;
         let owner = core.clone();
         let core_thread = spawn("core", guarded("core", failures, move || owner.run_thread()))?;

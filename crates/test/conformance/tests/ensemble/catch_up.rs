@@ -2,12 +2,13 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::Duration;
 
+use proto::OpCode;
 use storage::vfs::OsVfs;
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
 use testkit::java::ServerKind::Ox;
 use testkit::probe;
+use testkit::client::request;
 
 /// It never leads: the others have all it has, and higher numbers.
 const LATE: MyId = 1;
@@ -128,29 +129,42 @@ fn all_files_of_the_leader_are_gone() {
 }
 
 #[test]
-fn a_leader_without_its_logs_takes_a_snapshot_for_the_server_that_completes_its_quorum() {
-    let mut away = Away::begin(&by_log());
-    let leader = away.leader();
-    away.logs().iter().rev().skip(1).for_each(remove);
-    away.ensemble.kill(if leader == 2 { 3 } else { 2 });
-    away.ensemble.wait_until("the quorum is lost", |all| all.mode(leader).is_none()).unwrap();
-    away.end();
+fn a_leader_without_its_files_synchronizes_the_server_that_completes_its_quorum() {
+    for is_write_in_flight in [false, true] {
+        let mut away = Away::begin(&by_log());
+        let leader = away.leader();
+        let other = if leader == 2 { 3 } else { 2 };
+        let mut client = away.ensemble.client(leader).unwrap();
+        if is_write_in_flight {
+            away.ensemble.pause(other).unwrap();
+            client.send(OpCode::SetData, &request::set_data(Some("/n0"), Some(b"y"), -1)).unwrap();
+        }
+        away.ensemble.kill(other);
+        away.ensemble.wait_until("the quorum is lost", |all| all.mode(leader).is_none()).unwrap();
+        away.logs().iter().chain(&away.snapshots()).for_each(remove);
+        away.end();
+    }
 }
 
 #[test]
-fn a_slow_replay_of_a_long_log_gives_way_to_a_new_snapshot() {
-    let mut away = Away::begin(&EnsembleOptions::voters([Ox; 3]).with_disks());
-    let leader = away.leader();
-    let mut client = away.ensemble.client(leader).unwrap();
-    for _ in 0..200 {
-        client.set_data("/n0", &vec![b'x'; 500_000], -1).unwrap();
+fn a_tree_that_is_much_smaller_than_the_log_is_sent_in_its_place() {
+    for is_restarted in [false, true] {
+        let mut away = Away::begin(&EnsembleOptions::voters([Ox; 3]));
+        let leader = away.leader();
+        let mut client = away.ensemble.client(leader).unwrap();
+        for _ in 0..80 {
+            client.set_data("/n0", &vec![b'x'; 500_000], -1).unwrap();
+        }
+        if is_restarted {
+            away.ensemble.kill(if leader == 2 { 3 } else { 2 });
+            away.ensemble.stop(leader).unwrap();
+            away.ensemble.start(leader).unwrap();
+        }
+        away.ensemble.start(LATE).unwrap();
+        away.check_tree();
+        let snapshots = storage::snapshots(&OsVfs, &away.ensemble.data_dir(LATE).join("version-2"));
+        assert!(snapshots.unwrap().iter().any(|file| file.len > 500_000), "{is_restarted}");
     }
-    away.ensemble.slow_disk(leader, Duration::from_millis(100)).unwrap();
-    away.ensemble.start(LATE).unwrap();
-    let restarts = |all: &Ensemble| all.output(leader).contains("a new snapshot is much smaller");
-    away.ensemble.wait_until("the follower starts again", restarts).unwrap();
-    away.ensemble.heal_disk(leader).unwrap();
-    away.check_tree();
 }
 
 /// The logs that are left look whole: the first transaction of an epoch may follow any other.

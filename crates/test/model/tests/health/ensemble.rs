@@ -91,8 +91,6 @@ impl Ensemble {
             if self.has(id, Gray::Starved) {
                 self.feed(id, Input::Paused { paused_ms: STARVED_PERIOD_MS - STEP_MS });
             }
-            let hangs = self.servers[&id].waits_for_history();
-            self.feed(id, Input::Leader(leader::Input::HistoryHangs(hangs)));
             let due_ms = self.servers[&id].member.poll_timeout();
             if due_ms.is_some_and(|due_ms| due_ms <= self.now_ms) {
                 self.feed(id, Input::Timeout);

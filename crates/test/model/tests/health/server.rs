@@ -39,8 +39,6 @@ pub struct Server {
     /// The leader's log, until it replaces this one. The only snapshot is the empty one.
     incoming: Option<Vec<ProposedTxn>>,
     jobs: VecDeque<DiskJob>,
-    /// What waits behind a read of the log.
-    unsent: VecDeque<(LearnerId, Item)>,
 }
 
 impl Server {
@@ -57,12 +55,7 @@ impl Server {
             committed: Zxid::ZERO,
             incoming: None,
             jobs: [DiskJob::Drain].into(),
-            unsent: VecDeque::new(),
         }
-    }
-
-    pub fn waits_for_history(&self) -> bool {
-        !self.unsent.is_empty()
     }
 
     pub fn handle(&mut self, now_ms: i64, input: Input, network: &mut Network) {
@@ -80,15 +73,11 @@ impl Server {
                 }
                 Output::Drain => {
                     network.end_role(self.id);
-                    self.unsent.clear();
                     self.jobs.push_back(DiskJob::Drain);
                 }
-                Output::Leader(leader::Output::ToLearner(link, item)) => match item {
-                    Item::Packet(packet) if !self.unsent.iter().any(|(to, _)| *to == link) => {
-                        network.send_packet(link, packet);
-                    }
-                    item => self.unsent.push_back((link, item)),
-                },
+                Output::Leader(leader::Output::ToLearner(link, item)) => {
+                    self.send(link, item, network)
+                }
                 Output::Leader(leader::Output::Close(link, _)) => network.close(link),
                 Output::Leader(leader::Output::Commit { upto }) => self.committed = upto,
                 Output::Learner(learner::Output::ToLeader(packet)) => {
@@ -126,7 +115,7 @@ impl Server {
         }
     }
 
-    /// Does all writes, and then all reads.
+    /// Does all writes.
     pub fn run_disk(&mut self, now_ms: i64, network: &mut Network) {
         while let Some(job) = self.jobs.pop_front() {
             let input = match job {
@@ -139,18 +128,25 @@ impl Server {
             };
             self.handle(now_ms, input, network);
         }
-        for (link, item) in std::mem::take(&mut self.unsent) {
-            match item {
-                Item::Packet(packet) => network.send_packet(link, packet),
-                Item::Entries { after, ends } => {
-                    let is_wanted =
-                        |it: &&ProposedTxn| after < it.zxid && Some(&it.zxid) <= ends.last();
-                    network.send_entries(link, self.files.log.iter().filter(is_wanted).cloned());
-                }
-                Item::Snapshot { .. } => {
-                    network.send_packet(link, FromLeader::Snap { zxid: Zxid::ZERO });
-                    network.send_to_learner(link, learner::Input::SnapshotReceived { digest: 0 });
-                }
+    }
+
+    /// History is sent from memory, so it needs no disk.
+    fn send(&self, link: LearnerId, item: Item, network: &mut Network) {
+        match item {
+            Item::Packet(packet) => network.send_packet(link, packet),
+            Item::Entries { after, ends, .. } => {
+                let unwritten = self.jobs.iter().filter_map(|job| match job {
+                    DiskJob::Command(DiskCommand::Append(txn)) => Some(txn),
+                    _ => None,
+                });
+                let is_wanted =
+                    |it: &&ProposedTxn| after < it.zxid && Some(&it.zxid) <= ends.last();
+                let entries = self.files.log.iter().chain(unwritten).filter(is_wanted);
+                network.send_entries(link, entries.cloned());
+            }
+            Item::Snapshot { .. } | Item::Tree(_) => {
+                network.send_packet(link, FromLeader::Snap { zxid: Zxid::ZERO });
+                network.send_to_learner(link, learner::Input::SnapshotReceived { digest: 0 });
             }
         }
     }

@@ -12,7 +12,8 @@ use super::tree::{Entry, Tree, Values};
 use crate::network::Id;
 
 /// A learner that is two entries behind the leader's snapshot gets that snapshot.
-const REPLAY_LIMITS: ReplayLimits = ReplayLimits { always: 1, permille: None };
+const REPLAY_LIMITS: ReplayLimits =
+    ReplayLimits { always: 1, permille: None, waste_min_bytes: u64::MAX / 2 };
 
 #[derive(Debug, Clone)]
 pub struct Files {

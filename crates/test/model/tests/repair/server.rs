@@ -213,13 +213,14 @@ impl Server {
     fn send(&self, link: LearnerId, item: Item, env: &mut Environment) {
         match item {
             Item::Packet(packet) => env.network.send_packet(link, packet),
-            Item::Entries { after, ends } => {
+            Item::Entries { after, ends, .. } => {
                 let is_wanted = |it: &&Entry| after < it.zxid() && Some(&it.zxid()) <= ends.last();
-                // A real leader waits with the transfer until its disk has them all.
+                // What the disk does not have yet is sent from memory.
                 let unwritten = self.unwritten();
                 let entries = self.disk.files.log.iter().chain(&unwritten).filter(is_wanted);
                 env.network.send_entries(link, entries.map(|entry| entry.txn.clone()));
             }
+            Item::Tree(_) => unreachable!("the model has no tree in memory"),
             Item::Snapshot { zxid } => {
                 let Some(learner) = env.network.learner_of(link) else { return };
                 let snapshot = self.disk.files.snapshots.iter().find(|it| it.zxid == zxid);

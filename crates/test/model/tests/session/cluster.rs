@@ -192,7 +192,7 @@ impl Cluster {
     fn send(&mut self, id: Id, link: LearnerId, item: Item) {
         match item {
             Item::Packet(packet) => self.network.send_packet(link, packet),
-            Item::Entries { after, ends } => {
+            Item::Entries { after, ends, .. } => {
                 let is_wanted =
                     |it: &&ProposedTxn| after < it.zxid && Some(&it.zxid) <= ends.last();
                 self.network

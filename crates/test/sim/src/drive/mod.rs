@@ -78,6 +78,9 @@ impl Drive {
         };
         let mut drive = Drive::empty(dirs, log, knobs.autocreate);
         drive.options.needs_all_voters = knobs.needs_all_voters;
+        if knobs.prefers_tree {
+            drive.files.replay_limits.waste_min_bytes = 0;
+        }
         if knobs.autocreate {
             // It is indistinguishable from a server that has lost its disk.
             drive.record = Record::lost()

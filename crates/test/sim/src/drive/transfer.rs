@@ -45,6 +45,21 @@ impl Drive {
         Ok(SnapshotTransfer { zxid, bytes: bytes.into(), history: self.record.snapshot(zxid) })
     }
 
+    /// Packs a version of the tree for a learner.
+    pub(crate) fn pack_tree(
+        &self,
+        snapshot: &peer::Snapshot,
+        tree: &tree::DataTree,
+    ) -> Result<SnapshotTransfer, String> {
+        let (zxid, mut bytes) = (snapshot.plan.zxid, Vec::new());
+        self.files.send_tree(snapshot, || tree, &mut bytes).map_err(|error| error.to_string())?;
+        Ok(SnapshotTransfer {
+            zxid,
+            bytes: bytes.into(),
+            history: self.record.known_upto(zxid).into(),
+        })
+    }
+
     /// A leader's snapshot comes in. It waits beside the old history, and so does what is appended
     /// from now on. Returns its digest.
     pub(crate) fn unpack(&mut self, role: u64, transfer: &SnapshotTransfer) -> Result<i64, String> {

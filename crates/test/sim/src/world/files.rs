@@ -106,7 +106,6 @@ impl World {
             }
             self.durable(id, durable);
         }
-        self.release_held(id);
         self.write(id);
         let incarnation = self.machines[&id].incarnation;
         self.schedule(0, Event::Drained(id, incarnation));

@@ -70,9 +70,6 @@ impl World {
                 }
             }
         }
-        if gray == Gray::HungDisk {
-            self.report_hanging_history(id, false);
-        }
         self.release_held(id);
     }
 

@@ -22,6 +22,8 @@ use crate::network::{Channel, Link, Message};
 /// How often a learner tries to connect.
 const ATTEMPTS_MAX: u32 = 5;
 const ATTEMPT_PAUSE_MS: i64 = 100;
+/// How long a server waits for files that deliver nothing.
+const HANG_MS: i64 = 1000;
 
 impl World {
     pub(super) fn notify(&mut self, from: ServerId, to: ServerId, notification: &Notification) {
@@ -85,12 +87,16 @@ impl World {
             self.observe_leader_packet(id, link, message);
         }
         if let Some(open) = self.network.links.get_mut(&link) {
+            let from = reads_from(&item);
             open.held.push_back(item);
             self.flush_held(id, link);
+            if let Some(from) = from.filter(|_| self.has_gray(id, Gray::HungDisk)) {
+                self.feed_later(HANG_MS, id, Input::FilesHang { learner: LearnerId(link), from });
+            }
         }
     }
 
-    /// The leader's disk has got further: others may read more of it.
+    /// The leader's disk can be read again.
     pub(super) fn release_held(&mut self, id: ServerId) {
         for link in self.network.links_of(id) {
             if self.network.links.get(&link).is_some_and(|link| link.leader == id) {
@@ -99,36 +105,25 @@ impl World {
         }
     }
 
-    /// Sends what waits, up to entries that are not on the disk yet.
+    /// Sends what waits, up to the first item that needs a hung disk.
     fn flush_held(&mut self, id: ServerId, link: u64) {
-        let end = self.machines[&id].disk.record.end();
         let can_read = !self.has_gray(id, Gray::HungDisk);
-        let is_there = |item: &mut Item| match item {
-            Item::Entries { ends, .. } => can_read && ends.last() <= Some(&end),
-            Item::Snapshot { .. } => can_read,
-            Item::Packet(_) => true,
-        };
         while let Some(open) = self.network.links.get_mut(&link)
-            && let Some(item) = open.held.pop_front_if(is_there)
+            && let Some(item) =
+                open.held.pop_front_if(|item| can_read || reads_from(item).is_none())
         {
             self.send_item(id, link, item);
         }
-        if !can_read && self.network.links.get(&link).is_some_and(|open| !open.held.is_empty()) {
-            self.report_hanging_history(id, true);
-        }
-    }
-
-    pub(super) fn report_hanging_history(&mut self, id: ServerId, hangs: bool) {
-        let input = member::Input::Leader(leader::Input::HistoryHangs(hangs));
-        self.feed_later(0, id, Input::Member(input));
     }
 
     fn send_item(&mut self, id: ServerId, link: u64, item: Item) {
         match item {
             Item::Packet(message) => self.send(link, 1, Message::Packet(message.to_packet())),
-            Item::Entries { after, ends } => {
-                let txns = match self.machines[&id].disk.entries(after, &ends) {
-                    Ok(txns) => txns,
+            Item::Entries { after, ends, recent } => {
+                let logged =
+                    (!ends.is_empty()).then(|| self.machines[&id].disk.entries(after, &ends));
+                let txns = match logged.transpose() {
+                    Ok(logged) => [logged.unwrap_or_default(), recent].concat(),
                     Err(why) => return self.entries_missing(id, link, after, &why),
                 };
                 self.note(format_args!("{id} sends {} old entries to {link}", txns.len()));
@@ -141,19 +136,30 @@ impl World {
                 self.feed_later(self.knobs.delay_max_ms, id, Input::Member(sent));
             }
             Item::Snapshot { zxid } => {
-                self.syncs[2] += 1;
                 self.note(format_args!("{id} sends a snapshot of {zxid} to {link}"));
-                match self.machines[&id].disk.pack(zxid) {
-                    Ok(transfer) => {
-                        self.send(link, 1, Message::Packet(FromLeader::Snap { zxid }.to_packet()));
-                        self.send(link, 1, Message::Snapshot(transfer));
-                        self.stall(link);
-                    }
-                    Err(why) => {
-                        let what = format!("server {id} cannot send snapshot {zxid}: {why}");
-                        self.violated("Z13 synchronization", what);
-                    }
-                }
+                self.send_snapshot(id, link, self.machines[&id].disk.pack(zxid));
+            }
+            Item::Tree(snapshot) => {
+                self.note(format_args!("{id} sends its tree at {} to {link}", snapshot.plan.zxid));
+                let machine = &self.machines[&id];
+                let Some(server) = &machine.server else { return };
+                self.send_snapshot(id, link, machine.disk.pack_tree(&snapshot, &server.tree));
+            }
+        }
+    }
+
+    fn send_snapshot(&mut self, id: ServerId, link: u64, packed: Result<SnapshotTransfer, String>) {
+        self.syncs[2] += 1;
+        match packed {
+            Ok(transfer) => {
+                let snap = FromLeader::Snap { zxid: transfer.zxid };
+                self.send(link, 1, Message::Packet(snap.to_packet()));
+                self.send(link, 1, Message::Snapshot(transfer));
+                self.stall(link);
+            }
+            Err(why) => {
+                let what = format!("server {id} cannot send a snapshot: {why}");
+                self.violated("Z13 synchronization", what);
             }
         }
     }
@@ -429,6 +435,15 @@ impl World {
         } else {
             self.lead(at, leader::Input::Disconnected(LearnerId(link)));
         }
+    }
+}
+
+/// Where an item begins to read the files, if it needs them.
+fn reads_from(item: &Item) -> Option<Zxid> {
+    match item {
+        Item::Entries { after, ends, .. } if !ends.is_empty() => Some(*after),
+        Item::Snapshot { zxid } => Some(*zxid),
+        _ => None,
     }
 }
 

@@ -173,6 +173,7 @@ impl World {
         knobs.reuses_xids = more.chance(500);
         knobs.races_early_commit =
             knobs.linearizable_reads == LinearizableReads::All && more.chance(700);
+        knobs.prefers_tree = more.chance(500);
         World::with(seed, rng, knobs, keep_trace)
     }
 

@@ -19,7 +19,7 @@ impl World {
             Output::Reconfigured(view) => self.reconfigured(id, &view),
             Output::ToIo { batch, .. } => self.hand_out(id, batch),
             Output::Snapshot(snapshot) => self.begin_snapshot(id, &snapshot),
-            Output::SnapshotEnded(_) | Output::Reconnect | Output::RenewElectionLinks => {}
+            Output::Reconnect | Output::RenewElectionLinks => {}
             Output::Notify { to, notification } => self.notify(id, to, &notification),
             Output::Confirm(server) => self.confirm(id, server),
             Output::Lead => {

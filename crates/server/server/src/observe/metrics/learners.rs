@@ -135,7 +135,7 @@ impl Metrics {
                 Item::Packet(FromLeader::Diff { .. } | FromLeader::Trunc { .. }) => {
                     syncs = Some((Counter::DiffCount, Basic::InflightDiffCount));
                 }
-                Item::Snapshot { .. } => {
+                Item::Snapshot { .. } | Item::Tree(_) => {
                     syncs = Some((Counter::SnapCount, Basic::InflightSnapCount));
                 }
                 _ => {}
@@ -172,7 +172,8 @@ impl LearnerStats {
 fn zxid_of(item: &Item) -> Option<Zxid> {
     let zxid = match item {
         Item::Packet(packet) => packet.to_packet().zxid,
-        Item::Entries { ends, .. } => *ends.last()?,
+        Item::Entries { ends, recent, .. } => *recent.last().map(|txn| &txn.zxid).or(ends.last())?,
+        Item::Tree(snapshot) => snapshot.plan.zxid,
         Item::Snapshot { zxid } => *zxid,
     };
     Some(zxid).filter(|zxid| *zxid > Zxid::ZERO)
