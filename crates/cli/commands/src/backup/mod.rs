@@ -40,8 +40,8 @@ struct WriteArgs {
 }
 
 impl WriteArgs {
-    fn options(&self) -> Result<WriteOptions, command_line::Failure> {
-        let stored = secret::stored();
+    fn options(&self, subtree: &backup::Subtree) -> Result<WriteOptions, command_line::Failure> {
+        let stored = secret::stored(subtree);
         let is_secret_new = stored.is_none();
         let secret = stored.map_or_else(secret::new, Ok)?;
         let WriteArgs { dry_run, overwrite, prune, max_sequence_steps, partial, .. } = *self;

@@ -30,7 +30,7 @@ pub(super) fn run(
     origin.text = format!("{} on {servers}.", origin.text.trim_end_matches('.'));
     origin.json["servers"] = servers.as_str().into();
 
-    let options = args.options()?;
+    let options = args.options(&subtree)?;
     let connect = async || connection.connect().await;
     let plan = Plan::new(&subtree, &options, connect, &Terminal(output))?;
     let report = Report::new(&plan, &origin);
@@ -57,7 +57,7 @@ pub(super) fn run(
     }
 
     if options.is_secret_new {
-        super::secret::store(&options.secret);
+        super::secret::store(&subtree, &options.secret);
     }
     let consequence = "only a part may be restored. Run the command again to finish";
     wait_for(async { report_interruption(output, consequence) })?;

@@ -93,6 +93,7 @@ impl Undelete<'_> {
             max_sequence_steps: None,
             partial: self.partial,
             secret: self.secret.to_owned(),
+            // The caller may read every node, so it sees an unfinished one with any secret.
             is_secret_new: false,
         };
         let limits = Restrictions {

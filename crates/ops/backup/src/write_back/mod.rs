@@ -13,7 +13,7 @@ mod run;
 
 use client::ErrorCode;
 use history::Account;
-use ops::Failure;
+use ops::{Failure, Fingerprint};
 use proto::{AclList, Data, EphemeralType, Zxid, path};
 use serde_json::Value;
 use tree::{DataTree, NodeId};
@@ -41,7 +41,7 @@ pub struct WriteOptions {
     /// Opens the nodes that are not finished yet. Only a run with the same secret can finish them
     /// without their owner's rights. The session keeps that login.
     pub secret: String,
-    /// No earlier run has had this secret.
+    /// No earlier run for this subtree has had this secret.
     pub is_secret_new: bool,
 }
 
@@ -162,6 +162,13 @@ impl Subtree {
             }
         }
         Some(subtree)
+    }
+
+    /// Names its top node, whichever moment it is taken from.
+    pub fn id(&self) -> Fingerprint {
+        let (mut id, top) = (Fingerprint::default(), &self.nodes[self.top]);
+        id.add((&top.path, top.czxid));
+        id
     }
 
     /// Marks it as taken from the history of the ensemble that it is written to.
