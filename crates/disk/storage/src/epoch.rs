@@ -18,7 +18,7 @@ use crate::Error;
 use crate::vfs::{OpenMode, Vfs, VfsFile, read_full};
 
 const CURRENT: &str = "currentEpoch";
-const ACCEPTED: &str = "acceptedEpoch";
+pub(crate) const ACCEPTED: &str = "acceptedEpoch";
 const CURRENT_TMP: &str = "currentEpoch.tmp";
 /// Longer than any number.
 const FILE_MAX: usize = 64;

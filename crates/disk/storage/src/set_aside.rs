@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use proto::Zxid;
+use tracing::warn;
 
 use crate::history_files::{both_dirs, files, is_history, move_files, remove_files};
 use crate::pending::{self, Change};
 use crate::vfs::{OpenMode, Vfs, read_full};
-use crate::{DataDirs, Error, Result, log, names};
+use crate::{DataDirs, Error, Result, STATE_FILE, epoch, log, names};
 
 /// Where the last two of them are, below the directories of logs and snapshots; the newer first.
 pub const SET_ASIDE_FOLDERS: [&str; 2] = [FOLDER, "set-aside.old"];
@@ -71,11 +72,28 @@ impl Keep {
 /// Removes what was kept [until it is purged](Keep::UntilPurged).
 fn remove_replaced(vfs: &dyn Vfs, dirs: &DataDirs) -> Result<()> {
     for folder in both_dirs(dirs).iter().map(|dir| dir.join(Keep::UntilPurged.folder())) {
+        move_away_unless_writable(vfs, &folder)?;
         if vfs.metadata(&folder).is_ok() {
             remove_files(vfs, &folder, |_| true)?;
             vfs.remove_dir(&folder).map_err(Error::io("remove", &folder))?;
         }
     }
+    Ok(())
+}
+
+/// A folder of another user, as one run as root leaves it, can be neither emptied nor filled.
+fn move_away_unless_writable(vfs: &dyn Vfs, folder: &Path) -> Result<()> {
+    if vfs.metadata(folder).is_err() || vfs.is_writable(folder) {
+        return Ok(());
+    }
+    let mut names = (1..).map(|number| folder.with_added_extension(format!("locked-{number}")));
+    let moved = names.find(|name| vfs.metadata(name).is_err()).expect("numbers do not run out");
+    vfs.rename(folder, &moved).map_err(Error::io("rename", folder))?;
+    warn!(
+        "{} is not writable, so it is now {}; remove it by hand",
+        folder.display(),
+        moved.display()
+    );
     Ok(())
 }
 
@@ -132,6 +150,7 @@ fn remove_partial_copy(vfs: &dyn Vfs, folders: &[PathBuf]) -> Result<()> {
 pub(crate) fn begin(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<PathBuf>> {
     let folders: Vec<_> = both_dirs(dirs).iter().map(|dir| dir.join(FOLDER)).collect();
     for folder in &folders {
+        move_away_unless_writable(vfs, folder)?;
         vfs.create_dir_all(folder).map_err(Error::io("create", folder))?;
     }
     remove_partial_copy(vfs, &folders)?;
@@ -141,6 +160,7 @@ pub(crate) fn begin(vfs: &dyn Vfs, dirs: &DataDirs, reason: &str) -> Result<Vec<
     }
     for folder in folders.iter().filter(|_| holds_history) {
         let older = folder.with_file_name(SET_ASIDE_FOLDERS[1]);
+        move_away_unless_writable(vfs, &older)?;
         vfs.create_dir_all(&older).map_err(Error::io("create", &older))?;
         remove_files(vfs, &older, |_| true)?;
         move_files(vfs, folder, &older, |_| true)?;
@@ -187,7 +207,10 @@ pub(crate) fn copy_file(vfs: &dyn Vfs, path: &Path) -> Result<()> {
     vfs.sync_dir(&folder).map_err(Error::io("sync", &folder))
 }
 
-/// Where the damaged history of this member is, if it ever had one.
+/// Where the damaged history of this member is, if it ever had one and was not wiped since. A repair
+/// leaves the promise and the state file in place, whereas `rm version-2/*` leaves only folders.
 pub(crate) fn folder(vfs: &dyn Vfs, dirs: &DataDirs) -> Option<PathBuf> {
+    let exists = |name: &&str| vfs.metadata(&dirs.snap_dir().join(name)).is_ok();
+    [epoch::ACCEPTED, STATE_FILE].into_iter().find(exists)?;
     both_dirs(dirs).iter().map(|dir| dir.join(FOLDER)).find(|folder| vfs.metadata(folder).is_ok())
 }

@@ -366,6 +366,10 @@ fn a_member_whose_history_was_set_aside_does_not_count_before_it_has_a_new_one()
     let (recovered, _) = load(&vfs).unwrap();
     assert_eq!(recovered.last_zxid, Zxid(-1));
     assert_eq!(recovered.notes, [Note::SetAside { folder: folders[0].clone() }]);
+    let (_, wiped) = member(&dirs());
+    set_aside(&*wiped, &dirs(), "damaged").unwrap();
+    wiped.remove("/data/version-2/acceptedEpoch".as_ref()).unwrap();
+    assert_eq!(load(&wiped).unwrap().0.last_zxid, Zxid::ZERO);
     install(&vfs, &dirs(), 3).unwrap();
     assert_eq!(load(&vfs).unwrap().0.last_zxid, Zxid::new(3, 15));
     // The one before is kept too, and no more.

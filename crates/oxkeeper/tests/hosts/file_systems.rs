@@ -68,6 +68,17 @@ fn a_lock_file_of_root_keeps_the_service_user_out_only_while_it_is_held() {
 }
 
 #[test]
+fn new_data_is_closed_to_other_accounts_and_may_become_read_only() {
+    let Some(host) = Host::new() else { return };
+    host.configure("");
+    host.run("mkdir data; chown 1001 data");
+    drop(start_and_write(&host, AS_SERVICE_USER, "/first"));
+    let output = host.run("stat -c %A data/version-2; chmod a-w data/version-2/*");
+    assert!(output.trim().ends_with("---"), "{output}");
+    let _again = start_and_write(&host, AS_SERVICE_USER, "/first/second");
+}
+
+#[test]
 fn one_directory_may_have_two_names() {
     for (link, log_dir) in [
         ("ln -s data logs", "logs"),

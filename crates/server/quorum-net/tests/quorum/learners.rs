@@ -54,12 +54,7 @@ impl HistorySource for History {
         Err("there is none".to_owned())
     }
 
-    fn snapshot(
-        &self,
-        _: LearnerId,
-        zxid: Zxid,
-        out: &mut dyn Write,
-    ) -> Result<(), String> {
+    fn snapshot(&self, _: LearnerId, zxid: Zxid, out: &mut dyn Write) -> Result<(), String> {
         if zxid != Zxid::new(1, 5) {
             return Err(format!("there is no snapshot {zxid:?}"));
         }

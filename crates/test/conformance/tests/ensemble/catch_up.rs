@@ -5,10 +5,10 @@ use std::path::PathBuf;
 
 use proto::OpCode;
 use storage::vfs::OsVfs;
+use testkit::client::request;
 use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
 use testkit::java::ServerKind::Ox;
 use testkit::probe;
-use testkit::client::request;
 
 /// It never leads: the others have all it has, and higher numbers.
 const LATE: MyId = 1;

@@ -74,23 +74,27 @@ pub(super) fn copy_permissions(model: &Path, path: &Path) -> io::Result<()> {
     fs::set_permissions(path, fs::Permissions::from_mode(mode))
 }
 
-/// Replaces a file of another user, as one start as root leaves it, by an own copy. Java never
-/// writes to an existing log; recovery here syncs it and truncates its torn tail.
+pub(super) fn close_to_others(path: &Path) -> io::Result<()> {
+    let mode = fs::metadata(path)?.mode() & 0o7770;
+    fs::set_permissions(path, fs::Permissions::from_mode(mode))
+}
+
+/// Replaces a file that is read-only, or belongs to another user, by an own copy. Java never writes to
+/// an existing log; recovery here syncs it and truncates its torn tail.
 pub(super) fn take_over(path: &Path) -> io::Result<()> {
-    let is_foreign = fs::metadata(path)?.uid() != rustix::process::geteuid().as_raw();
-    let (true, Some(dir)) = (is_foreign, path.parent()) else {
-        return Err(io::ErrorKind::PermissionDenied.into());
-    };
+    let writable = fs::Permissions::from_mode(fs::metadata(path)?.mode() & 0o777 | 0o600);
+    let dir = path.parent().ok_or(io::ErrorKind::PermissionDenied)?;
     let copy = dir.join(".oxkeeper-copy");
     let copied = fs::copy(path, &copy)
-        .and_then(|_| kernel::sync_all(&File::open(&copy)?))
+        .and_then(|_| fs::set_permissions(&copy, writable))
+        .and_then(|()| kernel::sync_all(&File::open(&copy)?))
         .and_then(|()| fs::rename(&copy, path));
     if copied.is_err() {
         // The first error is the one to report.
         let _ = fs::remove_file(&copy);
     }
     copied?;
-    info!("{} belonged to another user and was replaced by a copy", path.display());
+    info!("{} was not writable, and was replaced by a copy", path.display());
     sync_dir(dir)
 }
 
