@@ -128,6 +128,8 @@ pub enum Input {
         /// The zxid of the snapshot, or the position before the first entry.
         from: Zxid,
     },
+    /// The nodes of an [`Item::Tree`] did not have the digest of their tree.
+    SentTreeIsWrong,
     /// [`crate::Peer::poll_timeout`] has passed.
     Timeout,
 }

@@ -10,8 +10,8 @@
 //!
 //! The learner sees proposals and commits in their order, as over a slow connection.
 //!
-//! Invariant: the backlog in memory stays within a few MiB, except during a reconfiguration. The
-//! rest waits in the leader's log.
+//! Invariant: the backlog in memory stays within a few MiB, except during a reconfiguration, or if
+//! reads of the log hang. The rest waits in the leader's log.
 
 use std::collections::VecDeque;
 
@@ -30,6 +30,8 @@ pub(crate) struct Backlog {
     /// Bytes written since the learner connected, was left out, or began its last round.
     bytes: usize,
     held: Option<Held>,
+    /// Whether all of it is queued, up to the limit of the learner's connection.
+    pub(crate) stays_in_memory: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -60,10 +62,11 @@ impl Backlog {
         committed: Zxid,
         undecided: impl IntoIterator<Item = Zxid>,
     ) {
-        if self.bytes > max_bytes && !self.is_held() {
+        if self.bytes > max_bytes && !self.is_held() && !self.stays_in_memory {
             let undecided = VecDeque::from_iter(undecided);
             let sent = undecided.back().copied().unwrap_or(committed);
-            *self = Backlog { bytes: 0, held: Some(Held { sent, undecided, rounds: 0 }) };
+            self.bytes = 0;
+            self.held = Some(Held { sent, undecided, rounds: 0 });
         }
     }
 

@@ -51,6 +51,11 @@ pub trait History {
     /// read.
     fn bytes_before_snapshot(&self, after: Zxid) -> Option<u64>;
 
+    /// Whether reads of the log hang, so that it must not be left to hold a learner's backlog.
+    fn has_hung(&self) -> bool {
+        false
+    }
+
     /// What identifies this history at `zxid`.
     fn fingerprint(&self, zxid: Zxid) -> Fingerprint;
 

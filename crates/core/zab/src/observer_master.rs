@@ -326,6 +326,7 @@ impl ObserverMaster {
         if let Some(known) = self.observers.get_mut(&observer) {
             known.server = Some(server);
             known.extension = info.extension;
+            known.backlog.stays_in_memory = history.has_hung();
         }
         self.enter(observer, Stage::SentLeaderInfo);
         let epoch = self.epoch;

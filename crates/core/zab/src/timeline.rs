@@ -16,6 +16,9 @@ const HASHES_MAX: usize = 1 << 17;
 /// whereas a snapshot costs the learner its clients and its history.
 const REPLAY_MIN_BYTES: u64 = 4 << 20;
 
+/// A run ends at this size. Within a run all entries count as equally large.
+const RUN_BYTES: u64 = 1 << 20;
+
 /// How much of an old log is replayed for others rather than a snapshot sent to them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplayLimits {
@@ -50,9 +53,9 @@ pub struct CommittedTree {
     pub bytes: u64,
 }
 
-/// Which entries a disk can replay, remembered in a few numbers for each epoch.
+/// Which entries a disk can replay, remembered in a few numbers for each epoch and each MiB.
 ///
-/// An epoch's entries have no holes, so its first and its last one describe them all.
+/// An epoch's entries have no holes, so the first and the last one of a run describe them all.
 ///
 /// ```text
 ///  base ─ (3,5)…(3,90) ─ (4,1)…(4,7) ─ (7,1)…          snapshot: anywhere at or behind the base
@@ -73,12 +76,14 @@ pub struct Timeline {
     unreadable_after: Option<Zxid>,
     /// Whether the newest snapshot could not be read.
     is_snapshot_unreadable: bool,
+    /// Whether a read has hung since the newest snapshot was written.
+    has_hung: bool,
     /// What can be sent in place of the files.
     tree: Option<CommittedTree>,
     replay_limits: ReplayLimits,
 }
 
-/// Entries of one epoch.
+/// Consecutive entries of one epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Run {
     first: Zxid,
@@ -111,6 +116,7 @@ impl Timeline {
             hashes: VecDeque::new(),
             unreadable_after: None,
             is_snapshot_unreadable: false,
+            has_hung: false,
             tree: None,
             replay_limits,
         }
@@ -126,7 +132,11 @@ impl Timeline {
         self.hashes.truncate(HASHES_MAX - 1);
         self.hashes.push_front(hash);
         match self.runs.back_mut() {
-            Some(run) if run.last.epoch() == zxid.epoch() && run.last.next() == zxid => {
+            Some(run)
+                if run.last.epoch() == zxid.epoch()
+                    && run.last.next() == zxid
+                    && run.bytes + bytes <= RUN_BYTES =>
+            {
                 run.last = zxid;
                 run.bytes += bytes;
                 return;
@@ -158,6 +168,7 @@ impl Timeline {
         self.snapshot = zxid;
         self.snapshot_bytes = bytes;
         self.is_snapshot_unreadable = false;
+        self.has_hung = false;
     }
 
     /// Takes over the snapshot of `found`, which was read from the disk. If that is an older one,
@@ -239,8 +250,8 @@ impl Timeline {
         };
     }
 
-    /// The log could not be read somewhere after `after`. Learners at or before it get a snapshot,
-    /// as soon as there is a later one.
+    /// The log could not be read somewhere after `after`. Learners at or before it get a later snapshot,
+    /// or the tree.
     pub fn found_unreadable(&mut self, after: Zxid) {
         self.unreadable_after = self.unreadable_after.max(Some(after));
     }
@@ -248,6 +259,13 @@ impl Timeline {
     /// The snapshot file at `zxid` could not be read.
     pub fn found_snapshot_unreadable(&mut self, zxid: Zxid) {
         self.is_snapshot_unreadable |= zxid == self.snapshot;
+    }
+
+    /// A read of what lies after `from` has hung. The snapshot is on the same disk.
+    pub fn found_hanging(&mut self, from: Zxid) {
+        self.found_unreadable(from);
+        self.is_snapshot_unreadable = true;
+        self.has_hung = true;
     }
 
     /// Sets the tree that can be sent in place of the files.
@@ -281,7 +299,9 @@ impl Timeline {
     /// positions of snapshots, and name no entry.
     pub fn epoch_ends(&self, after: Zxid, upto: Zxid) -> Vec<Zxid> {
         let runs = self.runs.iter().filter(|run| run.count_between(after, upto) > 0);
-        runs.map(|run| run.last.min(upto)).collect()
+        let ends = Vec::from_iter(runs.map(|run| run.last.min(upto)));
+        let epochs = ends.chunk_by(|one, next| one.epoch() == next.epoch());
+        epochs.filter_map(|ends| ends.last().copied()).collect()
     }
 
     /// Where the history ends.
@@ -321,6 +341,10 @@ impl History for Timeline {
 
     fn snapshot_zxid(&self) -> Zxid {
         self.tree_in_place_of_files().map_or(self.snapshot, |tree| tree.zxid)
+    }
+
+    fn has_hung(&self) -> bool {
+        self.has_hung
     }
 
     fn bytes_before_snapshot(&self, after: Zxid) -> Option<u64> {
@@ -426,6 +450,17 @@ mod tests {
             timeline.snapshot_written(at(3, 3), 20);
             assert_eq!(timeline.snapshot_zxid(), at(3, 3));
         }
+    }
+
+    #[test]
+    fn large_entries_do_not_make_the_small_ones_beside_them_look_large() {
+        let mut timeline = Timeline::new(Zxid::ZERO, 500, ReplayLimits::default());
+        let bytes = |counter| if (3001..=3200).contains(&counter) { 500_000 } else { 50 };
+        (1..=6000).for_each(|c| timeline.append(at(1, c), bytes(c), RecordHash(c)));
+        timeline.set_tree(Some(CommittedTree { zxid: at(1, 6000), bytes: 500_000 }));
+        assert!(timeline.is_worth_replaying(at(1, 3200), at(1, 6000)));
+        assert!(!timeline.is_worth_replaying(at(1, 3100), at(1, 6000)));
+        assert_eq!(timeline.epoch_ends(at(1, 1), at(1, 5000)), [at(1, 5000)]);
     }
 
     #[test]

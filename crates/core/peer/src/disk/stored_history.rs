@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use proto::jute::Reader;
 use proto::{TxnHeader, Zxid};
 use zab::disk::{Durable, SnapshotOrigin};
-use zab::history::{History, RecordHash};
+use zab::history::RecordHash;
 use zab::leader::Item;
 use zab::member::Recovered;
 use zab::wire::ProposedTxn;
@@ -29,16 +29,29 @@ pub(crate) struct StoredHistory {
     is_reloading: bool,
     /// The end of `timeline`, as far as it is not yet both durable and applied.
     recent: VecDeque<ProposedTxn>,
-    /// Whether the tree is known to hold only what is committed. One that was loaded may hold more.
-    is_tree_confirmed: bool,
+    tree: TreeState,
+}
+
+/// What is known about the tree in memory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TreeState {
+    /// It may hold more than is committed.
+    Loaded,
+    Committed,
+    /// It has failed its check.
+    Wrong,
 }
 
 impl StoredHistory {
     pub(crate) fn new(timeline: Timeline, recovered: Recovered) -> Self {
-        let committed = timeline.snapshot_zxid().max(recovered.position.committed);
+        let committed = timeline.snapshot().0.max(recovered.position.committed);
         StoredHistory {
             committed,
-            is_tree_confirmed: timeline.last() == committed,
+            tree: if timeline.last() == committed {
+                TreeState::Committed
+            } else {
+                TreeState::Loaded
+            },
             recent: VecDeque::new(),
             durable: timeline.last(),
             timeline,
@@ -67,13 +80,22 @@ impl StoredHistory {
 
     /// A quorum has confirmed what the tree holds.
     pub(crate) fn confirm_tree(&mut self) {
-        self.is_tree_confirmed = true;
+        if self.tree == TreeState::Loaded {
+            self.tree = TreeState::Committed;
+        }
+    }
+
+    /// No learner is sent this tree any more.
+    pub(crate) fn found_tree_wrong(&mut self) {
+        self.tree = TreeState::Wrong;
+        self.timeline.set_tree(None);
     }
 
     /// Lets learners be sent this tree, if it is confirmed. They never get a snapshot that would have to be
     /// truncated.
     pub(crate) fn offer_tree(&mut self, tree: Option<CommittedTree>) {
-        self.timeline.set_tree(tree.filter(|_| self.is_tree_confirmed && !self.is_reloading));
+        self.timeline
+            .set_tree(tree.filter(|_| self.tree == TreeState::Committed && !self.is_reloading));
     }
 
     pub(crate) fn commit(&mut self, upto: Zxid) {
@@ -98,7 +120,7 @@ impl StoredHistory {
     /// Notes the digest of the staged snapshot, unless its role has ended meanwhile.
     pub(crate) fn snapshot_received(&mut self, digest: i64) {
         if let Some(staged) = &mut self.staged {
-            staged.set_snapshot_digest(staged.snapshot_zxid(), digest);
+            staged.set_snapshot_digest(staged.snapshot().0, digest);
         }
     }
 
@@ -120,7 +142,7 @@ impl StoredHistory {
     /// Ends a reload of the tree. `found` shows which snapshot is left on the disk.
     pub(crate) fn reloaded(&mut self, found: Option<&Timeline>) {
         self.is_reloading = false;
-        self.is_tree_confirmed = false;
+        self.tree = TreeState::Loaded;
         if let Some(found) = found {
             self.timeline.reloaded(found);
         }
@@ -155,6 +177,11 @@ impl StoredHistory {
     /// Notes that the snapshot file at `zxid` cannot be sent to a learner.
     pub(crate) fn snapshot_unreadable(&mut self, zxid: Zxid) {
         self.timeline.found_snapshot_unreadable(zxid);
+    }
+
+    /// Notes that the disk has stopped delivering what lies after `from`.
+    pub(crate) fn files_hang(&mut self, from: Zxid) {
+        self.timeline.found_hanging(from);
     }
 
     /// The history in force, without what is staged.

@@ -446,6 +446,7 @@ impl Peer {
             Input::LogUnreadable { after } => self.log_unreadable(after),
             Input::SnapshotUnreadable { zxid } => self.snapshot_unreadable(zxid),
             Input::FilesHang { learner, from } => self.files_hang(learner, from),
+            Input::SentTreeIsWrong => self.sent_tree_is_wrong(),
             Input::Timeout => self.member_timeout(tree),
         }
     }

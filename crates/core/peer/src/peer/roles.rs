@@ -26,8 +26,10 @@ impl Peer {
     /// Passes an input to the member.
     pub(super) fn handle_member_input(&mut self, input: member::Input, tree: &DataTree) {
         match &input {
-            member::Input::Notification { .. } | member::Input::FailedCheck => {
-                self.report_digests(tree)
+            member::Input::Notification { .. } => self.report_digests(tree),
+            member::Input::FailedCheck => {
+                self.ensemble_mut().history.found_tree_wrong();
+                self.report_digests(tree);
             }
             member::Input::Durable(durable) => {
                 self.ensemble_mut().history.note_durable(*durable);
@@ -36,10 +38,9 @@ impl Peer {
                 }
             }
             member::Input::Leader(leader::Input::Disconnected(learner)) => {
-                // The file may have failed the learner's check, and would fail it again.
                 let leader = self.member().and_then(Member::leader);
                 if leader.is_some_and(|leader| leader.is_sending_snapshot(*learner)) {
-                    self.snapshots.want_repair();
+                    self.snapshot_interrupted();
                 }
                 self.forget_learner(*learner);
             }

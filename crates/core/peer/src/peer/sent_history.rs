@@ -61,13 +61,27 @@ impl Peer {
         self.replace_files_upto(zxid);
     }
 
+    /// A learner has disconnected during a snapshot. A file may have failed its check, and would fail it
+    /// again.
+    pub(super) fn snapshot_interrupted(&mut self) {
+        let timeline = self.ensemble().history.timeline();
+        if timeline.tree_in_place_of_files().is_none() {
+            self.snapshot_unreadable(timeline.snapshot().0);
+        }
+    }
+
+    /// The files may still be right, and a learner that gets them may complete the quorum. So the tree is
+    /// judged by the next snapshot, which is taken as soon as this server serves.
+    pub(super) fn sent_tree_is_wrong(&mut self) {
+        self.ensemble_mut().history.found_tree_wrong();
+        self.snapshots.want();
+    }
+
     /// Makes the learner start again, if it can then be served without the files.
     pub(super) fn files_hang(&mut self, learner: LearnerId, from: Zxid) {
         let history = &mut self.ensemble_mut().history;
         if history.timeline().has_tree() {
-            let (snapshot, _) = history.timeline().snapshot();
-            history.log_unreadable(from);
-            history.snapshot_unreadable(snapshot);
+            history.files_hang(from);
             self.close_learner(learner, Closed::FilesHang);
         }
     }

@@ -193,7 +193,7 @@ pub enum Closed {
         /// The proposal.
         proposal: Zxid,
     },
-    /// The learner gains by starting again.
+    /// The learner is to start again, without the files.
     #[error(
         "this server's disk does not deliver its history; the tree is sent from memory instead"
     )]

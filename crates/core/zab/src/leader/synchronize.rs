@@ -34,6 +34,7 @@ impl Leader {
         let Some(peer) = self.peers.get_mut(&learner) else { return };
         peer.stage = Stage::Synchronizing { by_snapshot, early_ack: None };
         peer.synced_to = end;
+        peer.backlog.stays_in_memory = history.has_hung();
         // The learner may have to truncate what it acknowledged on an earlier connection, so those
         // ACKs are void; it acknowledges again what it keeps. The same applies to a voter that has
         // since lost its disk and connects as an observer.

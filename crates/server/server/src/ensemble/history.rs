@@ -15,7 +15,6 @@ use storage::EntriesError;
 use storage::snapshot::TransferError;
 use tracing::{error, warn};
 use zab::leader::LearnerId;
-use zab::member;
 
 use super::read_watch::{ReadWatch, Watched};
 use crate::pipeline::{CoreHandle, LogMessage};
@@ -43,8 +42,9 @@ impl HistorySource for History {
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String> {
         let sent = self.watched(learner, after, |watch| {
-            self.files
-                .entries(after, ends, &mut |zxid, record| watch.writing(|| each(zxid, record)))
+            self.files.entries(after, ends, &|| watch.skipped(), &mut |zxid, record| {
+                watch.writing(|| each(zxid, record))
+            })
         });
         sent.map_err(|error| {
             if let EntriesError::BeginningMissing { .. } = error {
@@ -72,7 +72,7 @@ impl HistorySource for History {
     fn tree(&self, snapshot: &Snapshot, out: &mut dyn Write) -> Result<(), String> {
         self.files.send_tree(snapshot, || self.shared.tree(), out).map_err(|error| {
             if let TransferError::Storage(storage::Error::WrongTree { .. }) = error {
-                self.core.post(Input::Member(member::Input::FailedCheck));
+                self.core.post(Input::SentTreeIsWrong);
             }
             error.to_string()
         })

@@ -134,6 +134,7 @@ fn a_leader_without_its_files_synchronizes_the_server_that_completes_its_quorum(
         let mut away = Away::begin(&by_log());
         let leader = away.leader();
         let other = if leader == 2 { 3 } else { 2 };
+        let files = [away.logs(), away.snapshots()].concat();
         let mut client = away.ensemble.client(leader).unwrap();
         if is_write_in_flight {
             away.ensemble.pause(other).unwrap();
@@ -141,7 +142,7 @@ fn a_leader_without_its_files_synchronizes_the_server_that_completes_its_quorum(
         }
         away.ensemble.kill(other);
         away.ensemble.wait_until("the quorum is lost", |all| all.mode(leader).is_none()).unwrap();
-        away.logs().iter().chain(&away.snapshots()).for_each(remove);
+        files.iter().for_each(remove);
         away.end();
     }
 }

@@ -57,7 +57,7 @@ fn a_leader_whose_quorum_port_is_blocked_is_not_elected_again() {
 }
 
 #[test]
-fn a_leader_whose_disk_hangs_gives_way_when_a_follower_returns() {
+fn writes_resume_when_a_follower_returns_to_a_leader_whose_disk_hangs() {
     let mut ensemble = without_timeouts(3).with_disks().start().unwrap();
     ensemble.wait_until_all_serve().unwrap();
     let hung = ensemble.wait_for_leader().unwrap();
@@ -68,7 +68,9 @@ fn a_leader_whose_disk_hangs_gives_way_when_a_follower_returns() {
     ensemble.hang_disk(hung).unwrap();
     client.send(OpCode::SetData, &request::set_data(Some("/missed"), Some(b"x"), -1)).unwrap();
     ensemble.start(returning).unwrap();
-    wait_for_other_leader(&ensemble, hung);
+    client.receive_reply().unwrap();
+    assert_eq!(client.exists("/missed", false).unwrap().unwrap().version, 1);
+    assert_eq!(ensemble.leader(), Some(hung), "that needs no election");
     ensemble.heal_disk(hung).unwrap();
     assert_equal(&mut ensemble);
     assert!(ensemble.client(returning).unwrap().exists("/missed", false).unwrap().is_some());
