@@ -3,8 +3,8 @@
 
 mod back_up;
 mod longest_history;
+mod progress;
 mod restore;
-mod secret;
 mod signals;
 mod terminal;
 mod undelete;
@@ -40,19 +40,16 @@ struct WriteArgs {
 }
 
 impl WriteArgs {
-    fn options(&self, subtree: &backup::Subtree) -> Result<WriteOptions, command_line::Failure> {
-        let stored = secret::stored(subtree);
-        let is_secret_new = stored.is_none();
-        let secret = stored.map_or_else(secret::new, Ok)?;
+    fn options(&self, secret: String, finished_upto: proto::Zxid) -> WriteOptions {
         let WriteArgs { dry_run, overwrite, prune, max_sequence_steps, partial, .. } = *self;
-        Ok(WriteOptions {
+        WriteOptions {
             dry_run,
             overwrite,
             prune,
             max_sequence_steps,
             partial,
             secret,
-            is_secret_new,
-        })
+            finished_upto,
+        }
     }
 }

@@ -94,7 +94,7 @@ impl Undelete<'_> {
             partial: self.partial,
             secret: self.secret.to_owned(),
             // The caller may read every node, so it sees an unfinished one with any secret.
-            is_secret_new: false,
+            finished_upto: Zxid(i64::MAX),
         };
         let limits = Restrictions {
             hidden_ancestors,

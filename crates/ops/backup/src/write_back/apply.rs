@@ -53,8 +53,16 @@ pub(super) async fn apply(
         tolerated: Vec::new(),
     };
     let warnings = Vec::new();
-    let mut writer =
-        Writer { client, plan, caller, pipeline, warnings, kept: HashSet::new(), observer };
+    let mut writer = Writer {
+        client,
+        plan,
+        caller,
+        pipeline,
+        warnings,
+        kept: HashSet::new(),
+        over_quota: HashSet::new(),
+        observer,
+    };
     let undeleted = writer.delete_extras().await?;
     writer.refill_parents().await?;
     writer.set_data().await?;
@@ -111,6 +119,8 @@ struct Writer<'a> {
     warnings: Vec<String>,
     /// The indexes of the planned refills that were not made.
     kept: HashSet<usize>,
+    /// The nodes whose counter a quota has stopped. They stay open to the run that is to finish them.
+    over_quota: HashSet<String>,
     observer: &'a dyn Observer,
 }
 
@@ -273,6 +283,9 @@ impl<'a> Writer<'a> {
                 _ => continue,
             };
             let parent = error.path().and_then(proto::path::parent).unwrap_or_default();
+            if error.code() == QuotaExceeded && !plan.args.partial {
+                self.over_quota.insert(parent.to_owned());
+            }
             self.warnings
                 .push(format!("the sequence counter of {parent} was not restored: {cause}"));
         }
@@ -284,10 +297,10 @@ impl<'a> Writer<'a> {
         let (client, plan) = (self.client, self.plan);
         let mut progress = self.observer.progress(Unit::AclsSet, None);
         // A refill that was refused has not given its node a temporary ACL.
-        let is_due = |(index, _, action): &(usize, &Node, Action)| {
+        let is_due = |(index, node, action): &(usize, &Node, Action)| {
             let is_untouched =
                 matches!(action, Action::Overwrite { .. }) && self.kept.contains(index);
-            needs_final_acl(plan, *index) && !is_untouched
+            needs_final_acl(plan, *index) && !is_untouched && !self.over_quota.contains(&node.path)
         };
         let finish =
             |(_, node, _)| async move { (node, finish_acl(client, node, plan.unguarded).await) };
@@ -424,11 +437,18 @@ mod tests {
         max_sequence_steps: None,
         partial: false,
         secret: String::new(),
-        is_secret_new: true,
+        finished_upto: Zxid::ZERO,
     };
 
     fn subtree_of(node: Node) -> Subtree {
-        Subtree { nodes: vec![node], top: 0, ephemerals: 0, granted: Vec::new(), is_own: true }
+        Subtree {
+            nodes: vec![node],
+            top: 0,
+            ephemerals: 0,
+            granted: Vec::new(),
+            is_own: true,
+            root_pzxid: Zxid::ZERO,
+        }
     }
 
     #[tokio::test]
@@ -567,6 +587,29 @@ mod tests {
                 assert_eq!(owner.acl(path).await.unwrap().0 == private, finishes, "{path}");
             }
         }
+    }
+
+    #[tokio::test]
+    async fn an_unreadable_counter_is_doubted_unless_it_is_the_original_or_was_finished() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        let closed = subtree::parse_acl(&["ip:192.0.2.1:cdrwa".to_owned()]).unwrap();
+        let create = async || client.create("/a", NewNode::from("").acl(closed.clone())).await;
+        let node = || Node { acl: closed.clone(), counter: 1, ..Node::read_only("/a", Data::NULL) };
+        let check = async |root_pzxid, finished_upto| {
+            let subtree = Subtree { root_pzxid, ..subtree_of(node()) };
+            let args = WriteOptions { finished_upto, ..KEEPING };
+            let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+            (!plan.shortfalls().is_empty(), plan.finished_upto(&client).await.unwrap())
+        };
+        create().await.unwrap();
+        let (is_doubted, created) = check(Zxid::ZERO, Zxid::ZERO).await;
+        assert!(is_doubted);
+        assert!(!check(created, Zxid::ZERO).await.0, "it is the original");
+        assert!(!check(Zxid::ZERO, created).await.0, "a run has finished it");
+        client.delete("/a", None).await.unwrap();
+        create().await.unwrap();
+        assert!(check(created, created).await.0, "it was created again");
     }
 
     #[tokio::test]

@@ -146,6 +146,8 @@ impl Collector {
         }
         let top = index_of(&nodes, root)?;
         nodes[..top].iter_mut().for_each(|ancestor| ancestor.counter = 0);
-        Some(Subtree { nodes, top, ephemerals: self.ephemerals, granted, is_own: true })
+        // A deleted node is never the original, whatever the root shows.
+        let root_pzxid = Zxid::ZERO;
+        Some(Subtree { nodes, top, ephemerals: self.ephemerals, granted, is_own: true, root_pzxid })
     }
 }

@@ -10,6 +10,7 @@ mod plan;
 mod refill;
 mod report;
 mod run;
+mod unverified;
 
 use client::ErrorCode;
 use history::Account;
@@ -41,8 +42,8 @@ pub struct WriteOptions {
     /// Opens the nodes that are not finished yet. Only a run with the same secret can finish them
     /// without their owner's rights. The session keeps that login.
     pub secret: String,
-    /// No earlier run for this subtree has had this secret.
-    pub is_secret_new: bool,
+    /// [`Plan::finished_upto`] of an earlier run, or zero. No node that existed then is unfinished.
+    pub finished_upto: Zxid,
 }
 
 impl WriteOptions {
@@ -69,6 +70,8 @@ pub struct Subtree {
     /// It is from the history of the ensemble that it is written to, so that another czxid at a path
     /// proves a deletion.
     is_own: bool,
+    /// When the children of the root had last changed.
+    root_pzxid: Zxid,
 }
 
 struct Node {
@@ -77,6 +80,7 @@ struct Node {
     acl: AclList,
     kind: EphemeralType,
     czxid: Zxid,
+    pzxid: Zxid,
     /// The number of its next sequential child; 0 for an ancestor.
     counter: u32,
     children: Vec<usize>,
@@ -137,6 +141,7 @@ impl Subtree {
             ephemerals: 0,
             granted: granted_paths(state, root),
             is_own: false,
+            root_pzxid: tree.node(tree.find("/")?).persisted().pzxid,
         };
         let mut parent = None;
         for (end, _) in root.match_indices('/').skip(1) {
@@ -212,6 +217,7 @@ impl Node {
             acl: node.acl().clone(),
             kind: node.ephemeral_type(),
             czxid: node.persisted().czxid,
+            pzxid: node.persisted().pzxid,
             counter: node.persisted().cversion.cast_unsigned(),
             children: Vec::new(),
             is_only_parent: false,
@@ -226,6 +232,7 @@ impl Node {
             acl: AclList::read_only(),
             kind: EphemeralType::Void,
             czxid: Zxid(1),
+            pzxid: Zxid(1),
             counter: 0,
             children: Vec::new(),
             is_only_parent: false,

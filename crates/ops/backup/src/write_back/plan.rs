@@ -9,7 +9,7 @@ use ops::subtree::kind::{ToldKind, read_kind};
 use ops::subtree::path::is_within;
 use ops::subtree::{UNGUARDED_RISK, Unguarded};
 use ops::{Fingerprint, counted, escape_controls, subtree};
-use proto::{AclList, Data, EphemeralType, Stat, guard, path, perms};
+use proto::{AclList, Data, EphemeralType, Stat, Zxid, guard, path, perms};
 
 use super::apply::needs_final_acl;
 use super::refill::{is_mere_parent, is_unwritten};
@@ -76,6 +76,10 @@ pub struct Plan<'a> {
     pub(super) common_acls: BTreeMap<usize, AclList>,
     /// The nodes that an interrupted `--overwrite` has left with a temporary ACL and their present value.
     unfinished: Vec<&'a str>,
+    /// For each readable node whose children have changed since the restored moment, by its index: when.
+    pub(super) children_changed: BTreeMap<usize, Zxid>,
+    /// See [`Plan::find_unverified`].
+    pub(super) unverified: Option<&'a str>,
     /// `Accepted` if the plan changes existing nodes under a leader without guards. Its openings say so.
     pub(super) unguarded: Unguarded,
     /// A hash of the present state of the nodes that the plan overwrites.
@@ -151,6 +155,8 @@ impl<'a> Plan<'a> {
             acl_guards: BTreeMap::new(),
             common_acls: BTreeMap::new(),
             unfinished: Vec::new(),
+            children_changed: BTreeMap::new(),
+            unverified: None,
             unguarded: Unguarded::Refused,
             fingerprint: Fingerprint::default(),
         };
@@ -187,6 +193,7 @@ impl<'a> Plan<'a> {
     async fn find_risks(&mut self, client: &Client) -> Result<(), Error> {
         self.find_ungranted(client).await?;
         self.find_containers(client).await?;
+        self.find_unverified(client).await?;
         let changes_existing = |(index, _, action)| {
             matches!(action, Action::Overwrite { .. }) || needs_final_acl(self, index)
         };
@@ -280,22 +287,6 @@ impl<'a> Plan<'a> {
         shortfalls.chain(self.unverified_counter()).collect()
     }
 
-    /// A run that is interrupted after its last create may leave a counter behind, and a run with another
-    /// secret cannot see that.
-    fn unverified_counter(&self) -> Option<String> {
-        if !self.args.is_secret_new || self.actions.contains(&Action::Create) {
-            return None;
-        }
-        let (_, node, _) = self.nodes().find(|(_, node, action)| {
-            *action == Action::Unreadable && node.counter as usize > node.children.len()
-        })?;
-        Some(format!(
-            "these credentials cannot read {}, and so cannot tell whether an earlier run has restored \
-             its sequence counter; log in as its owner or as the super user",
-            escape_controls(&node.path)
-        ))
-    }
-
     /// A sentence for each counter that is too far behind.
     pub(super) fn counters_left(&self) -> impl Iterator<Item = String> {
         let steps = self.subtree.nodes.iter().zip(&self.steps);
@@ -321,6 +312,9 @@ impl<'a> Plan<'a> {
             Err(error) => return Err(error),
             Ok(((_, stat), _)) if stat.ephemeral_owner != 0 => (Action::Blocked, u32::MAX),
             Ok(((data, stat), acl)) => {
+                if stat.pzxid != node.pzxid {
+                    self.children_changed.insert(index, stat.pzxid);
+                }
                 let sets_data = data != node.data;
                 let sets_acl = !subtree::is_same_acl(&acl, &node.acl);
                 let is_refilled = self.subtree.is_own
