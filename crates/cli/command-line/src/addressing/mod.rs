@@ -14,7 +14,7 @@ mod routes;
 mod same_ensemble;
 mod settings;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -256,6 +256,16 @@ impl Target {
     #[must_use]
     pub fn with_tls(mut self) -> Self {
         self.settings.tls.get_or_insert(true);
+        self
+    }
+
+    /// This target with the keys of a TLS folder, unless it has its own.
+    #[must_use]
+    pub fn or_keys_of(mut self, dir: &Path) -> Self {
+        let folder = Settings { tls_dir: Some(dir.to_owned()), ..Settings::default() };
+        if let (false, Ok(files)) = (self.has_tls_files(), folder.with_files_of_tls_dir()) {
+            self.settings.complete(&files);
+        }
         self
     }
 

@@ -234,7 +234,10 @@ fn examine(args: &Args) -> io::Result<u8> {
     let mut until = Instant::now() + time;
     let mut evidence = Evidence::gather_with(&request, named.tls)?;
     let recipients = reported::found_recipients(&evidence.servers, args.bundle.is_some());
-    let login = named.login.map_or_else(|| resolve(&recipients), Ok);
+    let mut login = named.login.map_or_else(|| resolve(&recipients), Ok);
+    if let Some(dir) = own_tls_dir(&evidence) {
+        login = login.map(|login| login.or_keys_of(dir));
+    }
     if let Ok(login) = &login {
         let asked = Instant::now();
         evidence.add_reported(reported::ask(login, &evidence.servers, time / 2));
@@ -260,6 +263,15 @@ fn examine(args: &Args) -> io::Result<u8> {
     }
     let has_failed = args.fix && !repair(&mut report, args.yes);
     Ok(report.exit_code().max(has_failed.into()))
+}
+
+/// The TLS folder of an examined configuration, whose keys the probes use too.
+fn own_tls_dir(evidence: &Evidence) -> Option<&Path> {
+    if has_keys_in_flags() || evidence.servers.iter().all(|server| server.tls.is_none()) {
+        return None;
+    }
+    let mut loaded = evidence.configs.iter().filter_map(|config| config.loaded.as_ref().ok());
+    loaded.find_map(|config| config.properties.value(tls::folder::PROPERTY)).map(Path::new)
 }
 
 /// Prints a line and ignores a closed pipe.

@@ -79,7 +79,8 @@ impl ConfigFile {
         // The data directory may have a newer list than the configuration files.
         let list = match loaded.as_ref().map(|config| &config.ensemble) {
             Ok(it)
-                if it.membership.version > it.configured_version && it.unlisted_self.is_none() =>
+                if (it.has_outdated_files || it.membership.version > it.configured_version)
+                    && it.unlisted_self.is_none() =>
             {
                 Ok(it.membership.clone())
             }
