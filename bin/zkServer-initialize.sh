@@ -43,7 +43,7 @@ refuse_existing() {
 
 make_empty() {
   rm -rf "$1/myid" "$1/version-2" > /dev/null 2>&1
-  mkdir -p "$1/version-2"
+  mkdir -p "$1/version-2" && chmod o= "$1/version-2"
 }
 
 initialize() {

@@ -60,6 +60,15 @@ pub fn data_directories(config: &Config) -> Result<(), Error> {
     Ok(())
 }
 
+/// The files hold every value, whatever its ACL, so accounts outside the group get no access.
+fn create_closed(dir: &Path) -> io::Result<()> {
+    dir.parent().map_or(Ok(()), fs::create_dir_all)?;
+    let mut builder = fs::DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o770);
+    builder.recursive(true).create(dir)
+}
+
 fn directory(config: &Config, dir: &Path, what: &str) -> Result<(), Error> {
     let refuse = |reason: String| Err(Error::Datadir { reason });
     if !dir.exists() {
@@ -70,7 +79,7 @@ fn directory(config: &Config, dir: &Path, what: &str) -> Result<(), Error> {
                 dir.display()
             ));
         }
-        if let Err(source) = fs::create_dir_all(dir) {
+        if let Err(source) = create_closed(dir) {
             return refuse(format!(
                 "Unable to create {what} directory {}: {source}. Check that its parent exists \
                  and that this user may write there",

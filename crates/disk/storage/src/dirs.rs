@@ -158,8 +158,6 @@ fn prepare_one(
         if let Err(source) = vfs.create_dir_all(&path) {
             return Err(DirsError::Create { kind, path, source });
         }
-        // The files hold every value, whatever its ACL. Some file systems have no permissions to set.
-        let _ = vfs.close_to_others(&path);
     }
     if !vfs.is_writable(&path) {
         return Err(DirsError::NotWritable { kind, path });

@@ -18,7 +18,7 @@ fn replay(vfs: &dyn Vfs, dirs: &DataDirs, after: i64, upto: i64) -> Result<Vec<i
         seen.push(zxid.0);
         Ok(())
     };
-    entries(vfs, dirs, Zxid(after), &[Zxid(upto)], &RecoveryOptions::default(), &mut each)?;
+    entries(vfs, dirs, Zxid(after), &[Zxid(upto)], &RecoveryOptions::default(), &|| (), &mut each)?;
     Ok(seen)
 }
 

@@ -195,6 +195,7 @@ fn real_files_are_replaced_cut_and_set_aside() {
     truncate(&vfs, &real, Zxid::new(3, 14), &RecoveryOptions::default()).unwrap();
     assert_eq!(state(&vfs, &real).0, Zxid::new(3, 14));
     install(&vfs, &real, 3).unwrap();
+    std::fs::write(real.snap_dir().join("acceptedEpoch"), "3").unwrap();
     set_aside(&*vfs, &real, "damaged").unwrap();
     set_aside(&*vfs, &real, "damaged").unwrap();
     assert_eq!(state(&vfs, &real), (Zxid(-1), Seen::default()));
@@ -203,7 +204,10 @@ fn real_files_are_replaced_cut_and_set_aside() {
     let names = |dir: PathBuf| -> Vec<_> {
         vfs.list(&dir).unwrap().into_iter().map(|file| file.name).collect()
     };
-    assert_eq!(names(real.snap_dir()), ["set-aside", "set-aside.old", "snapshot.0"]);
+    assert_eq!(
+        names(real.snap_dir()),
+        ["acceptedEpoch", "set-aside", "set-aside.old", "snapshot.0"]
+    );
     assert_eq!(
         names(real.log_dir()),
         ["oxkeeper.cut-1-log.30000000f-at-16", "set-aside", "set-aside.old"]

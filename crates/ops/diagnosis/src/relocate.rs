@@ -87,6 +87,7 @@ fn copy_files(from: &Path, to: &Path, with_data: bool) -> io::Result<()> {
 fn copy(vfs: &dyn Vfs, from: &Path, to: &Path) -> io::Result<()> {
     if from.is_dir() {
         fs::create_dir(to)?;
+        fs::set_permissions(to, fs::metadata(from)?.permissions())?;
         copy_owner(from, to)?;
         for entry in fs::read_dir(from)? {
             let name = entry?.file_name();

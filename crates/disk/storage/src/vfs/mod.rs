@@ -84,10 +84,6 @@ pub trait Vfs: Send + Sync + fmt::Debug {
     fn copy_permissions(&self, _model: &Path, _path: &Path) -> io::Result<()> {
         Ok(())
     }
-    /// Leaves permissions only to the owner and the group, where files have any.
-    fn close_to_others(&self, _path: &Path) -> io::Result<()> {
-        Ok(())
-    }
     /// Gives a file another name, replacing what was there. Between two directories of one file
     /// system it is one step as well; the new one is to be synced first, or a crash may leave
     /// the file in neither.

@@ -46,8 +46,10 @@ fn version_dir(dir: &Path) -> PathBuf {
 impl<'a> Files<'a> {
     pub fn is_data_dir(dir: &Path) -> bool {
         let dir = version_dir(dir);
-        let has =
-            |files: storage::Result<Vec<NamedFile>>| files.is_ok_and(|files| !files.is_empty());
+        // Opening a `version-2` that cannot be listed names the cause.
+        let has = |files: storage::Result<Vec<NamedFile>>| {
+            files.map_or(dir.ends_with("version-2") && dir.is_dir(), |files| !files.is_empty())
+        };
         has(storage::snapshots(&OsVfs, &dir)) || has(storage::logs(&OsVfs, &dir))
     }
 

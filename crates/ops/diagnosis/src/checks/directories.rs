@@ -62,6 +62,11 @@ pub(super) fn pid_file(evidence: &Evidence) -> Vec<Problem> {
     wrong.filter(|file| !file.is_live).map(found).collect()
 }
 
+/// Whether a server has moved this folder out of its way, because it could not write there.
+pub(super) fn is_locked(name: &str) -> bool {
+    name.starts_with("set-aside") && name.contains(".locked-")
+}
+
 /// Leftovers of repairs and of interrupted synchronizations.
 pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
     let mut found = Vec::new();
@@ -76,7 +81,7 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
             };
             let start = || evidence.installation.control("start", evidence.config_of(data)?);
             found.push(match &*name {
-                name if file.is_dir && SET_ASIDE_FOLDERS.contains(&name) => found_with(
+                name if file.is_dir && (SET_ASIDE_FOLDERS.contains(&name) || is_locked(name)) => found_with(
                     if data.has_history() { Severity::Hint } else { Severity::Risk },
                     &format!("a replaced history of {} MiB was set aside here", mib()),
                 )

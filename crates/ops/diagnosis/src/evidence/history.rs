@@ -1,6 +1,8 @@
 //! Tries recovery from a server's files, without changing them.
 
 use std::collections::BTreeSet;
+use std::io::ErrorKind;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -13,6 +15,7 @@ use tree::quota::{STATS_NAME, StatsTrack, stats_path};
 use tree::{DataTree, Loader, Options, Watches};
 
 use super::contents::Contents;
+use crate::system::{current_uid, owner_and_mode};
 
 /// The number of nodes or transactions between deadline checks.
 const CLOCK_EVERY: u64 = 4096;
@@ -30,6 +33,11 @@ pub enum History {
     Unknown(String),
 }
 
+/// Only then is a refusal to read its files also the server's.
+fn is_own(dir: &Path) -> bool {
+    dir.metadata().is_ok_and(|meta| owner_and_mode(&meta).0 == current_uid())
+}
+
 impl History {
     /// Recovers as a server does, without changing a file.
     pub(super) fn recover(dirs: &DataDirs, until: Instant) -> Self {
@@ -43,6 +51,14 @@ impl History {
             Ok(recovered) => {
                 let contents = Contents::of(replay.tree, &replay.sessions, replay.quota_drifts);
                 History::Recovered(recovered, Box::new(contents))
+            }
+            Err(RecoveryError::Storage(storage::Error::Io { source, .. }))
+                if source.kind() == ErrorKind::PermissionDenied && !is_own(&dirs.snap_dir()) =>
+            {
+                History::Unknown(
+                    "this account may not read the files; run this as root or as their owner"
+                        .to_owned(),
+                )
             }
             Err(error) => History::Refused(error),
         }

@@ -94,10 +94,6 @@ impl Vfs for OsVfs {
         system::copy_permissions(model, path)
     }
 
-    fn close_to_others(&self, path: &Path) -> io::Result<()> {
-        system::close_to_others(path)
-    }
-
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         fs::rename(from, to)
     }

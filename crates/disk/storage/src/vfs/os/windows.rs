@@ -67,11 +67,6 @@ pub(super) fn copy_permissions(_: &Path, _: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Access lists are inherited from the directory.
-pub(super) fn close_to_others(_: &Path) -> io::Result<()> {
-    Ok(())
-}
-
 pub(super) fn sync_data(file: &File) -> io::Result<()> {
     file.sync_data()
 }

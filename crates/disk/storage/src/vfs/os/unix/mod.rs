@@ -74,17 +74,14 @@ pub(super) fn copy_permissions(model: &Path, path: &Path) -> io::Result<()> {
     fs::set_permissions(path, fs::Permissions::from_mode(mode))
 }
 
-pub(super) fn close_to_others(path: &Path) -> io::Result<()> {
-    let mode = fs::metadata(path)?.mode() & 0o7770;
-    fs::set_permissions(path, fs::Permissions::from_mode(mode))
-}
-
 /// Replaces a file that is read-only, or belongs to another user, by an own copy. Java never writes to
 /// an existing log; recovery here syncs it and truncates its torn tail.
 pub(super) fn take_over(path: &Path) -> io::Result<()> {
     let writable = fs::Permissions::from_mode(fs::metadata(path)?.mode() & 0o777 | 0o600);
     let dir = path.parent().ok_or(io::ErrorKind::PermissionDenied)?;
     let copy = dir.join(".oxkeeper-copy");
+    // A crash may have left one, which may be read-only too.
+    let _ = fs::remove_file(&copy);
     let copied = fs::copy(path, &copy)
         .and_then(|_| fs::set_permissions(&copy, writable))
         .and_then(|()| kernel::sync_all(&File::open(&copy)?))
