@@ -245,6 +245,12 @@ impl ObserverMaster {
         self.committed
     }
 
+    /// Whether this observer was sent a snapshot, and has not acknowledged it.
+    pub fn is_sending_snapshot(&self, observer: LearnerId) -> bool {
+        let stage = self.observers.get(&observer).map(|known| known.stage);
+        stage == Some(Stage::Synchronizing { by_snapshot: true })
+    }
+
     /// The observers that have introduced themselves.
     pub fn observer_views(&self) -> impl Iterator<Item = LearnerView> {
         self.observers.iter().filter_map(|(learner, observer)| {

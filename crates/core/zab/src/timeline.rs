@@ -30,11 +30,18 @@ pub struct ReplayLimits {
     pub permille: Option<u64>,
     /// A replay is wasteful above this size plus twice that of the tree.
     pub waste_min_bytes: u64,
+    /// The last `always` entries stay in memory, as far as they fit into this size.
+    pub kept_bytes: u64,
 }
 
 impl Default for ReplayLimits {
     fn default() -> Self {
-        ReplayLimits { always: 500, permille: Some(330), waste_min_bytes: 32 << 20 }
+        ReplayLimits {
+            always: 500,
+            permille: Some(330),
+            waste_min_bytes: 32 << 20,
+            kept_bytes: REPLAY_MIN_BYTES,
+        }
     }
 }
 
@@ -127,6 +134,11 @@ impl Timeline {
         Timeline::new(snapshot, bytes, self.replay_limits)
     }
 
+    /// What is replayed for others.
+    pub fn replay_limits(&self) -> ReplayLimits {
+        self.replay_limits
+    }
+
     /// Appends a log entry, in order. The timeline restarts after a gap.
     pub fn append(&mut self, zxid: Zxid, bytes: u64, hash: RecordHash) {
         self.hashes.truncate(HASHES_MAX - 1);
@@ -180,7 +192,7 @@ impl Timeline {
             for run in found.runs.iter().rev() {
                 match self.runs.front_mut() {
                     Some(known) if run.first >= known.first => continue,
-                    Some(known) if run.first.epoch() == known.first.epoch() => {
+                    Some(known) if run.last >= known.first => {
                         let added = known.first.0.abs_diff(run.first.0);
                         known.bytes += run.bytes * added / run.count();
                         known.first = run.first;

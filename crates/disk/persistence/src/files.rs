@@ -47,10 +47,9 @@ impl Files {
         &self,
         after: Zxid,
         ends: &[Zxid],
-        on_skip: &dyn Fn(),
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), EntriesError> {
-        entries(&*self.vfs, &self.dirs, after, ends, &self.recovery, on_skip, each)
+        entries(&*self.vfs, &self.dirs, after, ends, &self.recovery, each)
     }
 
     /// The first transaction that the logs have.

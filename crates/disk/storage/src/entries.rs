@@ -40,7 +40,7 @@ pub enum EntriesError {
 }
 
 /// Passes `each` every transaction after `after` up to the last of `ends`, in order and as it was
-/// logged. `on_skip` is called for each earlier one that has to be read.
+/// logged.
 ///
 /// Logs do not record where an epoch ends, so `ends` has the last transaction of each epoch. Logs
 /// in which an epoch ends elsewhere are refused.
@@ -54,7 +54,6 @@ pub fn entries(
     after: Zxid,
     ends: &[Zxid],
     options: &RecoveryOptions,
-    on_skip: &dyn Fn(),
     each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
 ) -> Result<(), EntriesError> {
     let dir = dirs.log_dir();
@@ -75,7 +74,6 @@ pub fn entries(
             };
             if record.zxid <= after {
                 has_beginning = true;
-                on_skip();
                 continue;
             }
             if !has_beginning && record.zxid != after.next() {

@@ -18,7 +18,7 @@ fn replay(vfs: &dyn Vfs, dirs: &DataDirs, after: i64, upto: i64) -> Result<Vec<i
         seen.push(zxid.0);
         Ok(())
     };
-    entries(vfs, dirs, Zxid(after), &[Zxid(upto)], &RecoveryOptions::default(), &|| (), &mut each)?;
+    entries(vfs, dirs, Zxid(after), &[Zxid(upto)], &RecoveryOptions::default(), &mut each)?;
     Ok(seen)
 }
 
@@ -43,15 +43,10 @@ fn everything_between_two_places_comes_in_order() {
         let got = replay(&*vfs, &dirs(), after, upto).unwrap();
         assert_eq!(got, (after + 1..=upto).collect::<Vec<_>>());
     }
-    let not_taken = entries(
-        &*vfs,
-        &dirs(),
-        Zxid(3),
-        &[Zxid(9)],
-        &RecoveryOptions::default(),
-        &|| (),
-        &mut |_, _| Err(io::ErrorKind::BrokenPipe.into()),
-    );
+    let not_taken =
+        entries(&*vfs, &dirs(), Zxid(3), &[Zxid(9)], &RecoveryOptions::default(), &mut |_, _| {
+            Err(io::ErrorKind::BrokenPipe.into())
+        });
     assert!(matches!(not_taken, Err(EntriesError::Sink(_))));
     let too_far = replay(&*vfs, &dirs(), 30, 41);
     assert!(matches!(too_far, Err(EntriesError::Incomplete { last: Zxid(40), .. })));

@@ -55,7 +55,7 @@ fn a_large_record_is_replayed_and_sent_wherever_it_stands() {
             sent += txn.len();
             Ok(())
         };
-        entries(&*vfs, &dirs(), Zxid::ZERO, &[Zxid(3)], &options, &|| (), &mut count).unwrap();
+        entries(&*vfs, &dirs(), Zxid::ZERO, &[Zxid(3)], &options, &mut count).unwrap();
         assert!(sent > 2 * size);
     }
 }

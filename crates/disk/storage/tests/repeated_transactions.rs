@@ -127,16 +127,8 @@ fn a_follower_gets_each_transaction_once() {
             sent.push(zxid.0);
             Ok(())
         };
-        entries(
-            &*vfs,
-            &dirs(),
-            Zxid(1),
-            &[Zxid(6)],
-            &RecoveryOptions::default(),
-            &|| (),
-            &mut each,
-        )
-        .unwrap();
+        entries(&*vfs, &dirs(), Zxid(1), &[Zxid(6)], &RecoveryOptions::default(), &mut each)
+            .unwrap();
         assert_eq!(sent, [2, 3, 4, 5, 6], "{logs:?}");
     }
 }
@@ -464,7 +456,7 @@ fn a_follower_gets_no_abandoned_record_wherever_it_begins() {
         };
         let ends = [Zxid(5), Zxid(EPOCH_2 + 1)];
         let options = RecoveryOptions::default();
-        let result = entries(&*vfs, &dirs(), Zxid(after), &ends, &options, &|| (), &mut each);
+        let result = entries(&*vfs, &dirs(), Zxid(after), &ends, &options, &mut each);
         assert!(!sent.contains(&6), "after {after}: {sent:?}");
         assert_eq!(result.is_ok(), after == 4);
     }

@@ -46,6 +46,8 @@ pub struct Knobs {
     pub races_early_commit: bool,
     /// Learners get the tree from memory as soon as it is half as large as the log.
     pub prefers_tree: bool,
+    /// How much of the applied log stays in memory. With the server's default, few runs would read a log.
+    pub kept_bytes: u64,
     /// Clients.
     pub clients: usize,
     /// The session timeout that all clients ask for, ms; `None` draws one for each.
@@ -152,6 +154,7 @@ impl Knobs {
             strict_reads: LinearizableReads::Off,
             races_early_commit: false,
             prefers_tree: false,
+            kept_bytes: 0,
             clients: rng.one_of(&[1, 2, 4]),
             tick_ms: rng.one_of(&[100, 200, 400]),
             faults_ms: rng.between(4_000, 16_000),
@@ -218,6 +221,7 @@ impl Knobs {
             strict_reads: LinearizableReads::Off,
             races_early_commit: false,
             prefers_tree: false,
+            kept_bytes: 0,
             clients: 1,
             tick_ms: 200,
             faults_ms: 0,

@@ -27,8 +27,10 @@ pub(crate) struct StoredHistory {
     /// Epochs and integrity as the disk has them.
     recovered: Recovered,
     is_reloading: bool,
-    /// The end of `timeline`, as far as it is not yet both durable and applied.
+    /// The end of `timeline`: all that is not yet both durable and applied, and a little more, so that a
+    /// learner that is a few writes behind needs no search in the log.
     recent: VecDeque<ProposedTxn>,
+    recent_bytes: u64,
     tree: TreeState,
 }
 
@@ -53,6 +55,7 @@ impl StoredHistory {
                 TreeState::Loaded
             },
             recent: VecDeque::new(),
+            recent_bytes: 0,
             durable: timeline.last(),
             timeline,
             staged: None,
@@ -69,13 +72,19 @@ impl StoredHistory {
         timeline.append(txn.zxid, txn.record.len() as u64, RecordHash::of(&header));
         if self.staged.is_none() {
             self.recent.push_back(txn.clone());
+            self.recent_bytes += txn.record.len() as u64;
         }
     }
 
     /// The tree ends at `zxid`.
     pub(crate) fn applied(&mut self, zxid: Zxid) {
         let upto = zxid.min(self.durable);
-        while self.recent.pop_front_if(|txn| txn.zxid <= upto).is_some() {}
+        let limits = self.timeline.replay_limits();
+        while (self.recent.len() as u64 > limits.always || self.recent_bytes > limits.kept_bytes)
+            && let Some(txn) = self.recent.pop_front_if(|txn| txn.zxid <= upto)
+        {
+            self.recent_bytes -= txn.record.len() as u64;
+        }
     }
 
     /// A quorum has confirmed what the tree holds.
@@ -108,7 +117,9 @@ impl StoredHistory {
         self.committed = self.committed.min(to);
         let reload = applied > to;
         self.is_reloading |= reload;
-        self.recent.retain(|txn| txn.zxid <= to);
+        while let Some(txn) = self.recent.pop_back_if(|txn| txn.zxid > to) {
+            self.recent_bytes -= txn.record.len() as u64;
+        }
         StorageCommand::Truncate { to, reload }
     }
 
@@ -133,6 +144,7 @@ impl StoredHistory {
         self.recovered.copy_of = origin.leader;
         self.is_reloading = true;
         self.recent.clear();
+        self.recent_bytes = 0;
     }
 
     pub(crate) fn discard_staged(&mut self) {

@@ -38,10 +38,7 @@ impl Peer {
                 }
             }
             member::Input::Leader(leader::Input::Disconnected(learner)) => {
-                let leader = self.member().and_then(Member::leader);
-                if leader.is_some_and(|leader| leader.is_sending_snapshot(*learner)) {
-                    self.snapshot_interrupted();
-                }
+                self.doubt_snapshot_of(*learner);
                 self.forget_learner(*learner);
             }
             member::Input::Learner(learner::Input::SnapshotReceived { digest }) => {

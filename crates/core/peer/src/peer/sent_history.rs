@@ -8,7 +8,8 @@
 use proto::Zxid;
 use tree::DataTree;
 use zab::CommittedTree;
-use zab::leader::{Closed, Item, LearnerId};
+use zab::leader::{Closed, Item, Leader, LearnerId};
+use zab::member::Member;
 
 use super::Peer;
 use crate::{Output, Snapshot};
@@ -61,11 +62,13 @@ impl Peer {
         self.replace_files_upto(zxid);
     }
 
-    /// A learner has disconnected during a snapshot. A file may have failed its check, and would fail it
-    /// again.
-    pub(super) fn snapshot_interrupted(&mut self) {
-        let timeline = self.ensemble().history.timeline();
-        if timeline.tree_in_place_of_files().is_none() {
+    /// If a learner has disconnected during a snapshot, the file may have failed its check, and would fail
+    /// it again.
+    pub(super) fn doubt_snapshot_of(&mut self, learner: LearnerId) {
+        let (member, timeline) = (&self.ensemble().member, self.ensemble().history.timeline());
+        let was_sending = member.leader().is_some_and(|it| it.is_sending_snapshot(learner))
+            || member.observer_master().is_some_and(|it| it.is_sending_snapshot(learner));
+        if was_sending && timeline.tree_in_place_of_files().is_none() {
             self.snapshot_unreadable(timeline.snapshot().0);
         }
     }
@@ -77,10 +80,12 @@ impl Peer {
         self.snapshots.want();
     }
 
-    /// Makes the learner start again, if it can then be served without the files.
+    /// Makes the learner start again, if it can then be served without the files. A disputed tree is not
+    /// sent for speed: the learner's replay may decide the dispute.
     pub(super) fn files_hang(&mut self, learner: LearnerId, from: Zxid) {
+        let is_disputed = self.member().and_then(Member::leader).is_some_and(Leader::is_disputed);
         let history = &mut self.ensemble_mut().history;
-        if history.timeline().has_tree() {
+        if history.timeline().has_tree() && !is_disputed {
             history.files_hang(from);
             self.close_learner(learner, Closed::FilesHang);
         }

@@ -20,7 +20,7 @@ use super::read_watch::{ReadWatch, Watched};
 use crate::pipeline::{CoreHandle, LogMessage};
 use crate::shared::Shared;
 
-/// Files that deliver nothing for this long hang.
+/// Files that deliver nothing for this long hang. So does a search in a long log: the tree is faster then.
 const HANG: Duration = Duration::from_secs(1);
 /// A large tree takes long to send in their place, so the wait is longer by a second for each this much.
 const TREE_BYTES_A_SECOND: usize = 50 << 20;
@@ -42,9 +42,8 @@ impl HistorySource for History {
         each: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
     ) -> Result<(), String> {
         let sent = self.watched(learner, after, |watch| {
-            self.files.entries(after, ends, &|| watch.skipped(), &mut |zxid, record| {
-                watch.writing(|| each(zxid, record))
-            })
+            self.files
+                .entries(after, ends, &mut |zxid, record| watch.writing(|| each(zxid, record)))
         });
         sent.map_err(|error| {
             if let EntriesError::BeginningMissing { .. } = error {

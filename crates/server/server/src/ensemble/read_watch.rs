@@ -13,7 +13,7 @@ use std::time::Duration;
 /// The patience is used up in this many checks. A pause of the whole process counts as one.
 const CHECKS: u32 = 4;
 
-/// Counts the steps of a transfer. It is odd during a write to the learner.
+/// Counts how often a transfer has begun or ended a write to its learner. It is odd during a write.
 #[derive(Default)]
 pub(super) struct ReadWatch(AtomicU64);
 
@@ -46,11 +46,6 @@ impl ReadWatch {
             drop(running);
             result
         })
-    }
-
-    /// The disk has delivered something that the learner does not need.
-    pub(super) fn skipped(&self) {
-        self.0.fetch_add(2, Relaxed);
     }
 
     pub(super) fn writing<T>(&self, write: impl FnOnce() -> T) -> T {

@@ -64,8 +64,21 @@ impl Away {
         storage::snapshots(&OsVfs, &self.folder()).unwrap()
     }
 
+    /// Writes more than the leader keeps in memory, so that it needs its files for all earlier writes.
+    fn displace_memory(&self) {
+        let mut client = self.ensemble.client(self.leader()).unwrap();
+        for _ in 0..5 {
+            client.set_data("/n0", &vec![b'x'; 900_000], -1).unwrap();
+        }
+    }
+
+    fn end(self) {
+        self.displace_memory();
+        self.check_return();
+    }
+
     /// The third is back with every node, and the leader has logged what was wrong.
-    fn end(mut self) {
+    fn check_return(mut self) {
         self.ensemble.start(LATE).unwrap();
         self.check_tree();
         let said = self.ensemble.output(self.leader());
@@ -134,6 +147,7 @@ fn a_leader_without_its_files_synchronizes_the_server_that_completes_its_quorum(
         let mut away = Away::begin(&by_log());
         let leader = away.leader();
         let other = if leader == 2 { 3 } else { 2 };
+        away.displace_memory();
         let files = [away.logs(), away.snapshots()].concat();
         let mut client = away.ensemble.client(leader).unwrap();
         if is_write_in_flight {
@@ -143,8 +157,17 @@ fn a_leader_without_its_files_synchronizes_the_server_that_completes_its_quorum(
         away.ensemble.kill(other);
         away.ensemble.wait_until("the quorum is lost", |all| all.mode(leader).is_none()).unwrap();
         files.iter().for_each(remove);
-        away.end();
+        away.check_return();
     }
+}
+
+#[test]
+fn a_server_that_is_a_few_writes_behind_needs_no_file_of_the_leader() {
+    let mut away = Away::begin(&by_log());
+    away.logs().iter().chain(&away.snapshots()).for_each(remove);
+    away.ensemble.start(LATE).unwrap();
+    away.check_tree();
+    assert!(!away.ensemble.output(away.leader()).contains("history to synchronize a learner"));
 }
 
 #[test]

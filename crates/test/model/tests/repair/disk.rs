@@ -13,7 +13,7 @@ use crate::network::Id;
 
 /// A learner that is two entries behind the leader's snapshot gets that snapshot.
 const REPLAY_LIMITS: ReplayLimits =
-    ReplayLimits { always: 1, permille: None, waste_min_bytes: u64::MAX / 2 };
+    ReplayLimits { always: 1, permille: None, waste_min_bytes: u64::MAX / 2, kept_bytes: 0 };
 
 #[derive(Debug, Clone)]
 pub struct Files {

@@ -78,6 +78,7 @@ impl Drive {
         };
         let mut drive = Drive::empty(dirs, log, knobs.autocreate);
         drive.options.needs_all_voters = knobs.needs_all_voters;
+        drive.files.replay_limits.kept_bytes = knobs.kept_bytes;
         if knobs.prefers_tree {
             drive.files.replay_limits.waste_min_bytes = 0;
         }

@@ -26,7 +26,7 @@ impl Drive {
         ends: &[Zxid],
     ) -> Result<Vec<ProposedTxn>, EntriesError> {
         let mut txns = Vec::new();
-        self.files.entries(after, ends, &|| (), &mut |zxid, record| {
+        self.files.entries(after, ends, &mut |zxid, record| {
             txns.push(ProposedTxn { zxid, record: record.to_vec().into() });
             Ok(())
         })?;

@@ -174,6 +174,7 @@ impl World {
         knobs.races_early_commit =
             knobs.linearizable_reads == LinearizableReads::All && more.chance(700);
         knobs.prefers_tree = more.chance(500);
+        knobs.kept_bytes = [0, 0, 1000, 4 << 20][more.index(4)];
         World::with(seed, rng, knobs, keep_trace)
     }
 
