@@ -3,8 +3,8 @@
 
 mod back_up;
 mod longest_history;
-mod progress;
 mod restore;
+mod secret;
 mod signals;
 mod terminal;
 mod undelete;
@@ -40,16 +40,9 @@ struct WriteArgs {
 }
 
 impl WriteArgs {
-    fn options(&self, secret: String, finished_upto: proto::Zxid) -> WriteOptions {
+    fn options(&self) -> Result<WriteOptions, command_line::Failure> {
+        let secret = secret::own()?;
         let WriteArgs { dry_run, overwrite, prune, max_sequence_steps, partial, .. } = *self;
-        WriteOptions {
-            dry_run,
-            overwrite,
-            prune,
-            max_sequence_steps,
-            partial,
-            secret,
-            finished_upto,
-        }
+        Ok(WriteOptions { dry_run, overwrite, prune, max_sequence_steps, partial, secret })
     }
 }

@@ -6,7 +6,6 @@ use ops::counted;
 use ops::runtime::wait_for;
 use serde_json::Value;
 
-use super::progress::Progress;
 use super::{Terminal, WriteArgs};
 use crate::process::report_interruption;
 
@@ -31,8 +30,7 @@ pub(super) fn run(
     origin.text = format!("{} on {servers}.", origin.text.trim_end_matches('.'));
     origin.json["servers"] = servers.as_str().into();
 
-    let mut progress = Progress::of(&subtree)?;
-    let options = args.options(progress.secret.clone(), progress.finished_upto(servers));
+    let options = args.options()?;
     let connect = async || connection.connect().await;
     let plan = Plan::new(&subtree, &options, connect, &Terminal(output))?;
     let report = Report::new(&plan, &origin);
@@ -58,18 +56,11 @@ pub(super) fn run(
         return allowed.and(printed);
     }
 
-    progress.store(&subtree);
+    super::secret::store(&options.secret);
     let consequence = "only a part may be restored. Run the command again to finish";
     wait_for(async { report_interruption(output, consequence) })?;
     let applied =
         plan.apply(ops::subtree::Unguarded::accepted_if(args.yes), connect, &Terminal(output))?;
-    if report.warnings(Some(&applied)).is_empty()
-        && let Ok(upto) =
-            wait_for(async { Ok::<_, Failure>(plan.finished_upto(&connect().await?).await?) })
-    {
-        progress.finish(servers, upto);
-        progress.store(&subtree);
-    }
     let printed = print_result(&report, Some(&applied), output);
     let advice = "Another run makes a new plan; see it with --dry-run";
     options.check_whole(&applied.warnings, "the restore is incomplete", advice)?;

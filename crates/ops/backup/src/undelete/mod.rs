@@ -93,8 +93,6 @@ impl Undelete<'_> {
             max_sequence_steps: None,
             partial: self.partial,
             secret: self.secret.to_owned(),
-            // The caller may read every node, so it sees an unfinished one with any secret.
-            finished_upto: Zxid(i64::MAX),
         };
         let limits = Restrictions {
             hidden_ancestors,

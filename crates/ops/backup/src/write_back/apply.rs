@@ -15,7 +15,7 @@ use proto::{AclList, EphemeralType, Id, Stat, guard};
 
 use super::plan::{Action, Plan};
 use super::refill::refill;
-use super::{Node, acl};
+use super::{Node, acl, marks};
 use crate::observer::{Observer, Unit};
 
 /// Well below the default of `jute.maxbuffer`. Each retry takes a quarter, for servers with less.
@@ -53,23 +53,22 @@ pub(super) async fn apply(
         tolerated: Vec::new(),
     };
     let warnings = Vec::new();
-    let mut writer = Writer {
-        client,
-        plan,
-        caller,
-        pipeline,
-        warnings,
-        kept: HashSet::new(),
-        over_quota: HashSet::new(),
-        observer,
-    };
+    let mut writer =
+        Writer { client, plan, caller, pipeline, warnings, kept: HashSet::new(), observer };
+    marks::set(client, &plan.hidden_counters(|index| plan.steps[index] > 0)).await?;
     let undeleted = writer.delete_extras().await?;
     writer.refill_parents().await?;
     writer.set_data().await?;
     let batch_bytes_max = BATCH_BYTES >> (2 * (attempt - 1));
     writer.create(batch_bytes_max).await?;
-    writer.advance_counters(batch_bytes_max).await?;
-    writer.set_acls().await?;
+    let refused = writer.advance_counters(batch_bytes_max).await?;
+    let is_finished = |index: usize| {
+        let is_read = !matches!(plan.actions[index], Action::Unreadable | Action::Blocked);
+        let is_left = plan.steps[index] > 0 && !plan.advances(index);
+        is_read && !is_left && !refused.contains(&plan.subtree.nodes[index].path)
+    };
+    marks::remove(client, &plan.hidden_counters(is_finished)).await?;
+    writer.set_acls(&refused).await?;
     Ok(Applied { warnings: writer.warnings, undeleted })
 }
 
@@ -119,8 +118,6 @@ struct Writer<'a> {
     warnings: Vec<String>,
     /// The indexes of the planned refills that were not made.
     kept: HashSet<usize>,
-    /// The nodes whose counter a quota has stopped. They stay open to the run that is to finish them.
-    over_quota: HashSet<String>,
     observer: &'a dyn Observer,
 }
 
@@ -255,7 +252,8 @@ impl<'a> Writer<'a> {
         self.pipeline.drain().await
     }
 
-    async fn advance_counters(&mut self, batch_bytes_max: usize) -> Result<(), Error> {
+    /// Returns the paths of those that the servers have refused.
+    async fn advance_counters(&mut self, batch_bytes_max: usize) -> Result<HashSet<String>, Error> {
         use ErrorCode::{NoAuth, NoChildrenForEphemerals, NoNode, QuotaExceeded};
         let plan = self.plan;
         let due = || plan.nodes().filter(|(index, _, _)| plan.advances(*index));
@@ -276,6 +274,7 @@ impl<'a> Writer<'a> {
             }
         }
         self.pipeline.drain().await?;
+        let mut refused = HashSet::new();
         for error in std::mem::take(&mut self.pipeline.tolerated) {
             let cause = match error.code() {
                 NoAuth => "its ACL does not allow it; run the command as another user",
@@ -283,24 +282,24 @@ impl<'a> Writer<'a> {
                 _ => continue,
             };
             let parent = error.path().and_then(proto::path::parent).unwrap_or_default();
-            if error.code() == QuotaExceeded && !plan.args.partial {
-                self.over_quota.insert(parent.to_owned());
-            }
             self.warnings
                 .push(format!("the sequence counter of {parent} was not restored: {cause}"));
+            refused.insert(parent.to_owned());
         }
-        Ok(())
+        Ok(refused)
     }
 
-    /// Replaces the temporary ACLs, except those that another client has changed.
-    async fn set_acls(&mut self) -> Result<(), Error> {
+    /// Replaces the temporary ACLs, except those that another client has changed. Nodes with `refused`
+    /// counters stay open to the run that is to finish them, unless a part is enough.
+    async fn set_acls(&mut self, refused: &HashSet<String>) -> Result<(), Error> {
         let (client, plan) = (self.client, self.plan);
         let mut progress = self.observer.progress(Unit::AclsSet, None);
         // A refill that was refused has not given its node a temporary ACL.
         let is_due = |(index, node, action): &(usize, &Node, Action)| {
             let is_untouched =
                 matches!(action, Action::Overwrite { .. }) && self.kept.contains(index);
-            needs_final_acl(plan, *index) && !is_untouched && !self.over_quota.contains(&node.path)
+            let is_left = refused.contains(&node.path) && !plan.args.partial;
+            needs_final_acl(plan, *index) && !is_untouched && !is_left
         };
         let finish =
             |(_, node, _)| async move { (node, finish_acl(client, node, plan.unguarded).await) };
@@ -437,18 +436,10 @@ mod tests {
         max_sequence_steps: None,
         partial: false,
         secret: String::new(),
-        finished_upto: Zxid::ZERO,
     };
 
     fn subtree_of(node: Node) -> Subtree {
-        Subtree {
-            nodes: vec![node],
-            top: 0,
-            ephemerals: 0,
-            granted: Vec::new(),
-            is_own: true,
-            root_pzxid: Zxid::ZERO,
-        }
+        Subtree { nodes: vec![node], top: 0, ephemerals: 0, granted: Vec::new(), is_own: true }
     }
 
     #[tokio::test]
@@ -572,6 +563,7 @@ mod tests {
             if let Some(login) = login {
                 first.add_auth("digest", login).await.unwrap();
             }
+            marks::set(&first, &[path]).await.unwrap();
             let caller = acl::log_in(&first, "secret").await.unwrap();
             let unfinished = NewNode::from("old").acl(acl::temporary(&private, &caller, 0));
             first.create(path, unfinished).await.unwrap();
@@ -590,26 +582,21 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_unreadable_counter_is_doubted_unless_it_is_the_original_or_was_finished() {
+    async fn an_unreadable_node_is_a_shortfall_only_while_its_counter_is_behind() {
         let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
-        let client = Client::connect(&server.connect_string()).await.unwrap();
         let closed = subtree::parse_acl(&["ip:192.0.2.1:cdrwa".to_owned()]).unwrap();
-        let create = async || client.create("/a", NewNode::from("").acl(closed.clone())).await;
-        let node = || Node { acl: closed.clone(), counter: 1, ..Node::read_only("/a", Data::NULL) };
-        let check = async |root_pzxid, finished_upto| {
-            let subtree = Subtree { root_pzxid, ..subtree_of(node()) };
-            let args = WriteOptions { finished_upto, ..KEEPING };
+        for (path, max_sequence_steps) in [("/finished", None), ("/left", Some(1))] {
+            let client = Client::connect(&server.connect_string()).await.unwrap();
+            let node =
+                Node { acl: closed.clone(), counter: 5, ..Node::read_only(path, Data::NULL) };
+            let subtree = subtree_of(node);
+            let args = WriteOptions { max_sequence_steps, ..KEEPING };
             let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
-            (!plan.shortfalls().is_empty(), plan.finished_upto(&client).await.unwrap())
-        };
-        create().await.unwrap();
-        let (is_doubted, created) = check(Zxid::ZERO, Zxid::ZERO).await;
-        assert!(is_doubted);
-        assert!(!check(created, Zxid::ZERO).await.0, "it is the original");
-        assert!(!check(Zxid::ZERO, created).await.0, "a run has finished it");
-        client.delete("/a", None).await.unwrap();
-        create().await.unwrap();
-        assert!(check(created, created).await.0, "it was created again");
+            apply(&client, &plan, 1, &Silent).await.unwrap();
+            let again = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+            assert_eq!(again.actions, [Action::Unreadable]);
+            assert_eq!(again.shortfalls().is_empty(), max_sequence_steps.is_none(), "{path}");
+        }
     }
 
     #[tokio::test]

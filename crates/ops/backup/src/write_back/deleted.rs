@@ -146,8 +146,6 @@ impl Collector {
         }
         let top = index_of(&nodes, root)?;
         nodes[..top].iter_mut().for_each(|ancestor| ancestor.counter = 0);
-        // A deleted node is never the original, whatever the root shows.
-        let root_pzxid = Zxid::ZERO;
-        Some(Subtree { nodes, top, ephemerals: self.ephemerals, granted, is_own: true, root_pzxid })
+        Some(Subtree { nodes, top, ephemerals: self.ephemerals, granted, is_own: true })
     }
 }

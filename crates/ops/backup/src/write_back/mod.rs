@@ -6,15 +6,15 @@
 mod acl;
 mod apply;
 mod deleted;
+mod marks;
 mod plan;
 mod refill;
 mod report;
 mod run;
-mod unverified;
 
 use client::ErrorCode;
 use history::Account;
-use ops::{Failure, Fingerprint};
+use ops::Failure;
 use proto::{AclList, Data, EphemeralType, Zxid, path};
 use serde_json::Value;
 use tree::{DataTree, NodeId};
@@ -42,8 +42,6 @@ pub struct WriteOptions {
     /// Opens the nodes that are not finished yet. Only a run with the same secret can finish them
     /// without their owner's rights. The session keeps that login.
     pub secret: String,
-    /// [`Plan::finished_upto`] of an earlier run, or zero. No node that existed then is unfinished.
-    pub finished_upto: Zxid,
 }
 
 impl WriteOptions {
@@ -70,8 +68,6 @@ pub struct Subtree {
     /// It is from the history of the ensemble that it is written to, so that another czxid at a path
     /// proves a deletion.
     is_own: bool,
-    /// When the children of the root had last changed.
-    root_pzxid: Zxid,
 }
 
 struct Node {
@@ -80,7 +76,6 @@ struct Node {
     acl: AclList,
     kind: EphemeralType,
     czxid: Zxid,
-    pzxid: Zxid,
     /// The number of its next sequential child; 0 for an ancestor.
     counter: u32,
     children: Vec<usize>,
@@ -141,7 +136,6 @@ impl Subtree {
             ephemerals: 0,
             granted: granted_paths(state, root),
             is_own: false,
-            root_pzxid: tree.node(tree.find("/")?).persisted().pzxid,
         };
         let mut parent = None;
         for (end, _) in root.match_indices('/').skip(1) {
@@ -167,13 +161,6 @@ impl Subtree {
             }
         }
         Some(subtree)
-    }
-
-    /// Names its top node, whichever moment it is taken from.
-    pub fn id(&self) -> Fingerprint {
-        let (mut id, top) = (Fingerprint::default(), &self.nodes[self.top]);
-        id.add((&top.path, top.czxid));
-        id
     }
 
     /// Marks it as taken from the history of the ensemble that it is written to.
@@ -217,7 +204,6 @@ impl Node {
             acl: node.acl().clone(),
             kind: node.ephemeral_type(),
             czxid: node.persisted().czxid,
-            pzxid: node.persisted().pzxid,
             counter: node.persisted().cversion.cast_unsigned(),
             children: Vec::new(),
             is_only_parent: false,
@@ -232,11 +218,15 @@ impl Node {
             acl: AclList::read_only(),
             kind: EphemeralType::Void,
             czxid: Zxid(1),
-            pzxid: Zxid(1),
             counter: 0,
             children: Vec::new(),
             is_only_parent: false,
         }
+    }
+
+    /// Whether it has a counter to restore, and some callers could not see that it is behind.
+    fn has_hidden_counter(&self) -> bool {
+        self.counter as usize > self.children.len() && !self.acl.is_open()
     }
 
     fn name(&self) -> &str {

@@ -9,11 +9,11 @@ use ops::subtree::kind::{ToldKind, read_kind};
 use ops::subtree::path::is_within;
 use ops::subtree::{UNGUARDED_RISK, Unguarded};
 use ops::{Fingerprint, counted, escape_controls, subtree};
-use proto::{AclList, Data, EphemeralType, Stat, Zxid, guard, path, perms};
+use proto::{AclList, Data, EphemeralType, Stat, guard, path, perms};
 
 use super::apply::needs_final_acl;
 use super::refill::{is_mere_parent, is_unwritten};
-use super::{Node, Subtree, WriteOptions, acl, join};
+use super::{Node, Subtree, WriteOptions, acl, join, marks};
 use crate::observer::{Observer, Unit};
 
 /// How many nodes are requested ahead of their replies.
@@ -76,10 +76,8 @@ pub struct Plan<'a> {
     pub(super) common_acls: BTreeMap<usize, AclList>,
     /// The nodes that an interrupted `--overwrite` has left with a temporary ACL and their present value.
     unfinished: Vec<&'a str>,
-    /// For each readable node whose children have changed since the restored moment, by its index: when.
-    pub(super) children_changed: BTreeMap<usize, Zxid>,
-    /// See [`Plan::find_unverified`].
-    pub(super) unverified: Option<&'a str>,
+    /// The unreadable nodes whose counters an earlier run has left behind.
+    marked: Vec<&'a str>,
     /// `Accepted` if the plan changes existing nodes under a leader without guards. Its openings say so.
     pub(super) unguarded: Unguarded,
     /// A hash of the present state of the nodes that the plan overwrites.
@@ -155,8 +153,7 @@ impl<'a> Plan<'a> {
             acl_guards: BTreeMap::new(),
             common_acls: BTreeMap::new(),
             unfinished: Vec::new(),
-            children_changed: BTreeMap::new(),
-            unverified: None,
+            marked: Vec::new(),
             unguarded: Unguarded::Refused,
             fingerprint: Fingerprint::default(),
         };
@@ -193,7 +190,8 @@ impl<'a> Plan<'a> {
     async fn find_risks(&mut self, client: &Client) -> Result<(), Error> {
         self.find_ungranted(client).await?;
         self.find_containers(client).await?;
-        self.find_unverified(client).await?;
+        let unreadable = self.hidden_counters(|index| self.actions[index] == Action::Unreadable);
+        self.marked = marks::find(client, &unreadable).await?;
         let changes_existing = |(index, _, action)| {
             matches!(action, Action::Overwrite { .. }) || needs_final_acl(self, index)
         };
@@ -284,7 +282,22 @@ impl<'a> Plan<'a> {
             )
         });
         let shortfalls = blocked.into_iter().chain(unreadable).chain(counters).chain(unfinished);
-        shortfalls.chain(self.unverified_counter()).collect()
+        let marked = self.marked.iter().map(|path| {
+            format!(
+                "an earlier run has left the sequence counter of {} behind, as {} shows; log in as the \
+                 node's owner or as the super user",
+                escape_controls(path),
+                marks::mark_of(path)
+            )
+        });
+        shortfalls.chain(marked).collect()
+    }
+
+    /// The paths of the wanted nodes that need a [mark](marks) while their counters are behind.
+    pub(super) fn hidden_counters(&self, is_wanted: impl Fn(usize) -> bool) -> Vec<&'a str> {
+        let nodes =
+            self.nodes().filter(|(index, node, _)| node.has_hidden_counter() && is_wanted(*index));
+        nodes.map(|(_, node, _)| node.path.as_str()).collect()
     }
 
     /// A sentence for each counter that is too far behind.
@@ -312,9 +325,6 @@ impl<'a> Plan<'a> {
             Err(error) => return Err(error),
             Ok(((_, stat), _)) if stat.ephemeral_owner != 0 => (Action::Blocked, u32::MAX),
             Ok(((data, stat), acl)) => {
-                if stat.pzxid != node.pzxid {
-                    self.children_changed.insert(index, stat.pzxid);
-                }
                 let sets_data = data != node.data;
                 let sets_acl = !subtree::is_same_acl(&acl, &node.acl);
                 let is_refilled = self.subtree.is_own

@@ -1,0 +1,46 @@
+//! Marks the protected nodes whose sequence counters are not restored yet.
+//!
+//! A later run may be unable to read such a node, and could then not tell it from a finished one. So the mark
+//! is an empty node of its own below `/zookeeper`, which shows nothing but a hash of the path.
+
+use client::{Client, Error, ErrorCode};
+use futures_util::future::join_all;
+
+use super::plan::WINDOW;
+
+pub(super) fn mark_of(path: &str) -> String {
+    format!("/zookeeper/unfinished-{:08x}", crc32fast::hash(path.as_bytes()))
+}
+
+pub(super) async fn set(client: &Client, paths: &[&str]) -> Result<(), Error> {
+    ask(paths, |mark| client.create(mark, "")).await.map(drop)
+}
+
+pub(super) async fn remove(client: &Client, paths: &[&str]) -> Result<(), Error> {
+    ask(paths, |mark| client.delete(mark, None)).await.map(drop)
+}
+
+/// Those of `paths` that have a mark.
+pub(super) async fn find<'a>(client: &Client, paths: &[&'a str]) -> Result<Vec<&'a str>, Error> {
+    let stats = ask(paths, |mark| client.exists(mark)).await?;
+    let marked = paths.iter().zip(stats).filter(|(_, stat)| stat.flatten().is_some());
+    Ok(marked.map(|(path, _)| *path).collect())
+}
+
+/// Sends a request for the mark of each path. A caller without rights in `/zookeeper` restores without marks.
+async fn ask<T, Reply: Future<Output = Result<T, Error>>>(
+    paths: &[&str],
+    request: impl Fn(&str) -> Reply,
+) -> Result<Vec<Option<T>>, Error> {
+    use ErrorCode::{NoAuth, NoNode, NodeExists};
+    let mut replies = Vec::new();
+    for some in paths.chunks(WINDOW) {
+        for reply in join_all(some.iter().map(|path| request(&mark_of(path)))).await {
+            replies.push(match reply {
+                Err(error) if matches!(error.code(), NoAuth | NoNode | NodeExists) => None,
+                reply => Some(reply?),
+            });
+        }
+    }
+    Ok(replies)
+}
