@@ -45,7 +45,7 @@ copy_foreign_data() {
   local data=$1/version-2
   if [ -d "$data" ] && [ ! -w "$data" ] && [ ! -O "$data" ] && [ -w "$1" ]; then
     rm -rf "$data.copy"
-    if ! { mkdir "$data.copy" && chgrp "$(stat -c %g "$1")" "$data.copy" && chmod 2775 "$data.copy" &&
+    if ! { mkdir "$data.copy" && chgrp "$(stat -c %g "$1")" "$data.copy" && chmod 2770 "$data.copy" &&
       (umask 002 && cp -R "$data/." "$data.copy") && chmod -R g+w "$data.copy" && sync; }; then
       rm -rf "$data.copy"
       echo "oxkeeper: cannot copy $data, which user $UID cannot write. Make room on the volume," \

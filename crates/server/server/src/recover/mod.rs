@@ -50,7 +50,7 @@ impl<'a> DataLoss<'a> {
     /// When a file cannot be written. The command can be repeated.
     pub fn accept(self) -> Result<Option<Accepted>, StartError> {
         drop(self.lock);
-        let (files, _lock) = lock_files(self.config, Arc::new(OsVfs))?;
+        let (files, _lock) = lock_for_writing(self.config)?;
         let accepted = files.accept_data_loss(self.config.is_distributed())?;
         if let Some(Accepted { last, cause, .. }) = &accepted {
             record(self.config, &format!("A loss of data was accepted, after {last}: {cause}"));
@@ -63,6 +63,12 @@ impl<'a> DataLoss<'a> {
 fn record(config: &Config, message: &str) {
     let id = config.ensemble.my_id.filter(|_| config.is_distributed()).map_or(0, |id| id.0);
     EventFile::record_offline(&settings::data_dirs(config).snap_dir(), id, message);
+}
+
+fn lock_for_writing(config: &Config) -> Result<(Files, DirsLock), DirsError> {
+    // This creates missing directories with the mode of a start. `lock_files` reports what is wrong.
+    let _ = config::preflight::data_directories(config);
+    lock_files(config, Arc::new(OsVfs))
 }
 
 fn lock_files(config: &Config, vfs: Arc<dyn Vfs>) -> Result<(Files, DirsLock), DirsError> {
@@ -139,7 +145,7 @@ impl<'a> Survey<'a> {
     /// When the server is running, or a file cannot be written. The command can be repeated.
     pub fn apply(self, plan: &Plan) -> Result<(), StartError> {
         drop(self.lock);
-        let (files, _lock) = lock_files(self.config, Arc::new(OsVfs))?;
+        let (files, _lock) = lock_for_writing(self.config)?;
         match plan.source {
             Source::ThisServer => {
                 let count = self.config.ensemble.membership.members.len();
