@@ -8,8 +8,7 @@
 use proto::Zxid;
 use tree::DataTree;
 use zab::CommittedTree;
-use zab::leader::{Closed, Item, Leader, LearnerId};
-use zab::member::Member;
+use zab::leader::{Closed, Item, LearnerId};
 
 use super::Peer;
 use crate::{Output, Snapshot};
@@ -80,12 +79,10 @@ impl Peer {
         self.snapshots.want();
     }
 
-    /// Makes the learner start again, if it can then be served without the files. A disputed tree is not
-    /// sent for speed: the learner's replay may decide the dispute.
+    /// Makes the learner start again, if it can then be served without the files.
     pub(super) fn files_hang(&mut self, learner: LearnerId, from: Zxid) {
-        let is_disputed = self.member().and_then(Member::leader).is_some_and(Leader::is_disputed);
         let history = &mut self.ensemble_mut().history;
-        if history.timeline().has_tree() && !is_disputed {
+        if history.timeline().has_tree() {
             history.files_hang(from);
             self.close_learner(learner, Closed::FilesHang);
         }

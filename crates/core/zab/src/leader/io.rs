@@ -195,7 +195,7 @@ pub enum Closed {
     },
     /// The learner is to start again, without the files.
     #[error(
-        "this server's disk does not deliver its history; the tree is sent from memory instead"
+        "this server's disk does not deliver its history in time; the tree is sent from memory instead"
     )]
     FilesHang,
     /// The learner is silent.

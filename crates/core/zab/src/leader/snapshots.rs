@@ -14,11 +14,6 @@ impl Leader {
         self.is_disputed = is_disputed;
     }
 
-    /// Whether this server's tree is in doubt.
-    pub fn is_disputed(&self) -> bool {
-        self.is_disputed
-    }
-
     /// Whether this learner was sent a snapshot, and has not acknowledged it.
     pub fn is_sending_snapshot(&self, learner: LearnerId) -> bool {
         let stage = self.peers.get(&learner).map(|peer| peer.stage);
