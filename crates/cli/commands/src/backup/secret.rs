@@ -28,7 +28,7 @@ fn stored() -> Option<String> {
 
 /// Keeps the secret, unless one is stored. Without a place for it, the next run has another.
 pub(super) fn store(secret: &str) {
-    let Some(dir) = state_dir() else { return };
+    let Some(dir) = state_dir().filter(|_| stored().is_none()) else { return };
     let _ = fs::create_dir_all(&dir)
-        .and_then(|()| atomic_file::create(&dir.join(FILE), secret.as_bytes(), Readers::Owner));
+        .and_then(|()| atomic_file::replace(&dir.join(FILE), secret.as_bytes(), Readers::Owner));
 }

@@ -188,6 +188,8 @@ impl<'a> Finder<'a> {
         let mut has_write = false;
         for part in parts {
             match part {
+                // The servers' own nodes cannot be restored.
+                Txn::Delete { path } if is_within(path, "/zookeeper") => {}
                 Txn::Delete { path } if is_within(path, self.root) => {
                     let is_transient = self.ephemerals.remove(path) || created.remove(path);
                     if !is_transient {

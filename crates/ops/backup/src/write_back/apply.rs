@@ -583,7 +583,18 @@ mod tests {
 
     #[tokio::test]
     async fn an_unreadable_node_is_a_shortfall_only_while_its_counter_is_behind() {
-        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let server = ServerOptions::new()
+            .property(
+                "zookeeper.DigestAuthenticationProvider.superDigest",
+                "super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
+            )
+            .start(ServerKind::Ox)
+            .unwrap();
+        let is_whole = async |client: &Client, subtree: &Subtree, args: &WriteOptions| {
+            let plan = Plan::make(client.clone(), subtree, args, 1, &Silent).await.unwrap();
+            assert_eq!(plan.actions, [Action::Unreadable]);
+            plan.shortfalls().is_empty()
+        };
         let closed = subtree::parse_acl(&["ip:192.0.2.1:cdrwa".to_owned()]).unwrap();
         for (path, max_sequence_steps) in [("/finished", None), ("/left", Some(1))] {
             let client = Client::connect(&server.connect_string()).await.unwrap();
@@ -593,9 +604,15 @@ mod tests {
             let args = WriteOptions { max_sequence_steps, ..KEEPING };
             let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
             apply(&client, &plan, 1, &Silent).await.unwrap();
-            let again = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
-            assert_eq!(again.actions, [Action::Unreadable]);
-            assert_eq!(again.shortfalls().is_empty(), max_sequence_steps.is_none(), "{path}");
+            assert!(is_whole(&client, &subtree, &args).await, "{path}");
+            assert_eq!(is_whole(&client, &subtree, &KEEPING).await, path == "/finished");
+            let open = client.acl("/zookeeper").await.unwrap().0;
+            let closed = subtree::parse_acl(&["world:anyone:ra".to_owned()]).unwrap();
+            let admin = Client::connect(&server.connect_string()).await.unwrap();
+            admin.add_auth("digest", b"super:test").await.unwrap();
+            admin.set_acl("/zookeeper", &closed, None).await.unwrap();
+            assert!(!is_whole(&client, &subtree, &KEEPING).await, "no mark could have been set");
+            admin.set_acl("/zookeeper", &open, None).await.unwrap();
         }
     }
 

@@ -5,11 +5,15 @@
 
 use client::{Client, Error, ErrorCode};
 use futures_util::future::join_all;
+use ops::access::coverage::{self, Coverage};
 
+use super::acl::admits_children;
 use super::plan::WINDOW;
 
+const PARENT: &str = "/zookeeper";
+
 pub(super) fn mark_of(path: &str) -> String {
-    format!("/zookeeper/unfinished-{:08x}", crc32fast::hash(path.as_bytes()))
+    format!("{PARENT}/unfinished-{:08x}", crc32fast::hash(path.as_bytes()))
 }
 
 pub(super) async fn set(client: &Client, paths: &[&str]) -> Result<(), Error> {
@@ -25,6 +29,15 @@ pub(super) async fn find<'a>(client: &Client, paths: &[&'a str]) -> Result<Vec<&
     let stats = ask(paths, |mark| client.exists(mark)).await?;
     let marked = paths.iter().zip(stats).filter(|(_, stat)| stat.flatten().is_some());
     Ok(marked.map(|(path, _)| *path).collect())
+}
+
+/// Whether every caller can set marks. Otherwise a missing one proves nothing.
+pub(super) async fn are_reliable(client: &Client) -> Result<bool, Error> {
+    let is_open = match client.acl(PARENT).await {
+        Err(error) if matches!(error.code(), ErrorCode::NoAuth | ErrorCode::NoNode) => false,
+        reply => admits_children(&reply?.0),
+    };
+    Ok(is_open && coverage::ask(client, PARENT).await?.is_some_and(|it| it != Coverage::Whole))
 }
 
 /// Sends a request for the mark of each path. A caller without rights in `/zookeeper` restores without marks.

@@ -78,6 +78,10 @@ pub struct Plan<'a> {
     unfinished: Vec<&'a str>,
     /// The unreadable nodes whose counters an earlier run has left behind.
     marked: Vec<&'a str>,
+    /// An unreadable node whose counter an earlier run may have left behind without a mark.
+    unverified: Option<&'a str>,
+    /// Whether a node has a mark although its counter is no longer behind.
+    has_stale_mark: bool,
     /// `Accepted` if the plan changes existing nodes under a leader without guards. Its openings say so.
     pub(super) unguarded: Unguarded,
     /// A hash of the present state of the nodes that the plan overwrites.
@@ -154,6 +158,8 @@ impl<'a> Plan<'a> {
             common_acls: BTreeMap::new(),
             unfinished: Vec::new(),
             marked: Vec::new(),
+            unverified: None,
+            has_stale_mark: false,
             unguarded: Unguarded::Refused,
             fingerprint: Fingerprint::default(),
         };
@@ -190,8 +196,7 @@ impl<'a> Plan<'a> {
     async fn find_risks(&mut self, client: &Client) -> Result<(), Error> {
         self.find_ungranted(client).await?;
         self.find_containers(client).await?;
-        let unreadable = self.hidden_counters(|index| self.actions[index] == Action::Unreadable);
-        self.marked = marks::find(client, &unreadable).await?;
+        self.find_marks(client).await?;
         let changes_existing = |(index, _, action)| {
             matches!(action, Action::Overwrite { .. }) || needs_final_acl(self, index)
         };
@@ -216,7 +221,7 @@ impl<'a> Plan<'a> {
         let writes = |(index, _, action)| {
             matches!(action, Create | Finish { .. } | Overwrite { .. }) || self.advances(index)
         };
-        self.extras.is_empty() && !self.nodes().any(writes)
+        self.extras.is_empty() && !self.nodes().any(writes) && !self.has_stale_mark
     }
 
     /// How many nodes `--prune` deletes.
@@ -290,7 +295,34 @@ impl<'a> Plan<'a> {
                 marks::mark_of(path)
             )
         });
-        shortfalls.chain(marked).collect()
+        let unverified = self.unverified.map(|path| {
+            format!(
+                "these credentials cannot read {}, and so cannot tell whether an earlier run has restored \
+                 its sequence counter; log in as its owner or as the super user",
+                escape_controls(path)
+            )
+        });
+        shortfalls.chain(marked).chain(unverified).collect()
+    }
+
+    async fn find_marks(&mut self, client: &Client) -> Result<(), Error> {
+        let is_left_by_choice = |node: &Node| {
+            let steps = (node.counter as usize).saturating_sub(node.children.len());
+            self.args.max_sequence_steps.is_some_and(|max| steps > max as usize)
+        };
+        let unreadable = self.hidden_counters(|index| {
+            self.actions[index] == Action::Unreadable
+                && !is_left_by_choice(&self.subtree.nodes[index])
+        });
+        let whole = self.hidden_counters(|index| {
+            matches!(self.actions[index], Action::Same | Action::Keep) && self.steps[index] == 0
+        });
+        self.has_stale_mark = !marks::find(client, &whole).await?.is_empty();
+        self.marked = marks::find(client, &unreadable).await?;
+        if self.marked.is_empty() && !unreadable.is_empty() && !marks::are_reliable(client).await? {
+            self.unverified = Some(unreadable[0]);
+        }
+        Ok(())
     }
 
     /// The paths of the wanted nodes that need a [mark](marks) while their counters are behind.
