@@ -100,6 +100,14 @@ export const PLANS: Catalog = {
       "除非指定 --max-sequence-steps {steps}，否则不会恢复 {path} 的顺序计数器",
     ],
     [
+      "an earlier run has not finished {path}, as {mark} shows; to restore its sequence counter and its ACL, log in as its owner or as the super user",
+      "先前的运行没有完成 {path}（见 {mark}）；要恢复它的顺序计数器和 ACL，请以其所有者或超级用户的身份登录",
+    ],
+    [
+      "these credentials cannot read {path}, and so cannot tell whether an earlier run has restored its sequence counter; log in as its owner or as the super user",
+      "这些凭据无法读取 {path}，因此无法判断先前的运行是否已恢复它的顺序计数器；请以其所有者或超级用户的身份登录",
+    ],
+    [
       "the sequence counter of {path} was not restored: {why:counterNotRestored}",
       "{path} 的顺序计数器未恢复：{why}",
     ],

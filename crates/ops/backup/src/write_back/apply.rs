@@ -605,6 +605,8 @@ mod tests {
             let plan = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
             apply(&client, &plan, 1, &Silent).await.unwrap();
             assert!(is_whole(&client, &subtree, &args).await, "{path}");
+            let again = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
+            assert_eq!(again.counters_left().count(), usize::from(path == "/left"));
             assert_eq!(is_whole(&client, &subtree, &KEEPING).await, path == "/finished");
             let open = client.acl("/zookeeper").await.unwrap().0;
             let closed = subtree::parse_acl(&["world:anyone:ra".to_owned()]).unwrap();

@@ -6,14 +6,25 @@
 use client::{Client, Error, ErrorCode};
 use futures_util::future::join_all;
 use ops::access::coverage::{self, Coverage};
+use ops::escape_controls;
 
 use super::acl::admits_children;
 use super::plan::WINDOW;
 
 const PARENT: &str = "/zookeeper";
 
-pub(super) fn mark_of(path: &str) -> String {
+fn mark_of(path: &str) -> String {
     format!("{PARENT}/unfinished-{:08x}", crc32fast::hash(path.as_bytes()))
+}
+
+/// What a caller is told of a marked node that it cannot read.
+pub(super) fn sentence(path: &str) -> String {
+    format!(
+        "an earlier run has not finished {}, as {} shows; to restore its sequence counter and its ACL, \
+         log in as its owner or as the super user",
+        escape_controls(path),
+        mark_of(path)
+    )
 }
 
 pub(super) async fn set(client: &Client, paths: &[&str]) -> Result<(), Error> {

@@ -78,6 +78,8 @@ pub struct Plan<'a> {
     unfinished: Vec<&'a str>,
     /// The unreadable nodes whose counters an earlier run has left behind.
     marked: Vec<&'a str>,
+    /// The same, where `--max-sequence-steps` accepts that.
+    marked_and_left: Vec<&'a str>,
     /// An unreadable node whose counter an earlier run may have left behind without a mark.
     unverified: Option<&'a str>,
     /// Whether a node has a mark although its counter is no longer behind.
@@ -158,6 +160,7 @@ impl<'a> Plan<'a> {
             common_acls: BTreeMap::new(),
             unfinished: Vec::new(),
             marked: Vec::new(),
+            marked_and_left: Vec::new(),
             unverified: None,
             has_stale_mark: false,
             unguarded: Unguarded::Refused,
@@ -287,14 +290,7 @@ impl<'a> Plan<'a> {
             )
         });
         let shortfalls = blocked.into_iter().chain(unreadable).chain(counters).chain(unfinished);
-        let marked = self.marked.iter().map(|path| {
-            format!(
-                "an earlier run has left the sequence counter of {} behind, as {} shows; log in as the \
-                 node's owner or as the super user",
-                escape_controls(path),
-                marks::mark_of(path)
-            )
-        });
+        let marked = self.marked.iter().map(|path| marks::sentence(path));
         let unverified = self.unverified.map(|path| {
             format!(
                 "these credentials cannot read {}, and so cannot tell whether an earlier run has restored \
@@ -317,6 +313,11 @@ impl<'a> Plan<'a> {
         let whole = self.hidden_counters(|index| {
             matches!(self.actions[index], Action::Same | Action::Keep) && self.steps[index] == 0
         });
+        let left = self.hidden_counters(|index| {
+            self.actions[index] == Action::Unreadable
+                && is_left_by_choice(&self.subtree.nodes[index])
+        });
+        self.marked_and_left = marks::find(client, &left).await?;
         self.has_stale_mark = !marks::find(client, &whole).await?.is_empty();
         self.marked = marks::find(client, &unreadable).await?;
         if self.marked.is_empty() && !unreadable.is_empty() && !marks::are_reliable(client).await? {
@@ -335,12 +336,14 @@ impl<'a> Plan<'a> {
     /// A sentence for each counter that is too far behind.
     pub(super) fn counters_left(&self) -> impl Iterator<Item = String> {
         let steps = self.subtree.nodes.iter().zip(&self.steps);
-        steps.filter(|(_, steps)| **steps > self.args.sequence_steps_max()).map(|(node, steps)| {
+        let too_far = steps.filter(|(_, steps)| **steps > self.args.sequence_steps_max());
+        let too_far = too_far.map(|(node, steps)| {
             let path = &node.path;
             format!(
                 "the sequence counter of {path} is not restored without --max-sequence-steps {steps}"
             )
-        })
+        });
+        too_far.chain(self.marked_and_left.iter().map(|path| marks::sentence(path)))
     }
 
     /// Returns whether the node may have children.
