@@ -192,11 +192,11 @@ impl Cluster {
     fn send(&mut self, id: Id, link: LearnerId, item: Item) {
         match item {
             Item::Packet(packet) => self.network.send_packet(link, packet),
-            Item::Entries { after, ends, .. } => {
+            Item::Entries { after, ends, recent } => {
                 let is_wanted =
                     |it: &&ProposedTxn| after < it.zxid && Some(&it.zxid) <= ends.last();
-                self.network
-                    .send_entries(link, self.servers[&id].log.iter().filter(is_wanted).cloned());
+                let logged = self.servers[&id].log.iter().filter(is_wanted).cloned();
+                self.network.send_entries(link, logged.chain(recent));
             }
             _ => panic!("the survivors' logs are only extended, but got {item:?}"),
         }
