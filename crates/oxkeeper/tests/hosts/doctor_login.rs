@@ -17,6 +17,9 @@ fn an_administrator_gets_the_checks_of_all_members_and_others_are_told_what_is_s
     let skipped = ["Not checked: whether / is open", "Not checked: the settings of zk1:2181"];
     site.shows(&format!("./oxkeeper doctor --servers zk1:2181 {tls} --seconds 60"), &skipped);
 
+    let own = site.run("ip netns exec zk1 ./oxkeeper doctor zoo1.cfg --seconds 60 || [ $? = 1 ]");
+    assert!(own.contains("Looked at") && !own.contains("mntr"), "{own}");
+
     let elsewhere = "OXKEEPER_SERVERS=other OXKEEPER_AUTH=digest:a:b on 1 doctor zoo1.cfg || true";
     site.shows(elsewhere, &["OXKEEPER_AUTH is not sent"]);
     let tunnel = elsewhere.replace("OXKEEPER_SERVERS=other", "OXKEEPER_ADMIN=localhost:18080");

@@ -121,3 +121,15 @@ fn the_doctor_does_not_call_a_myid_missing_that_it_may_not_read() {
     ));
     assert!(output.contains("dir-owner") && !output.contains("myid-missing"), "{output}");
 }
+
+#[test]
+fn the_doctor_does_not_call_files_damaged_that_it_may_not_read() {
+    let Some(host) = Host::new() else { return };
+    host.configure("");
+    let _server = start_and_write(&host, "", "/a");
+    let output = host.run(&format!("{AS_SERVICE_USER} ./oxkeeper doctor zoo.cfg || [ $? = 1 ]"));
+    assert!(
+        output.contains("may not read the files") && !output.contains("log-damaged"),
+        "{output}"
+    );
+}

@@ -165,6 +165,9 @@ fn the_plan_after_a_recovery_works_word_for_word() {
     site.run("ip netns exec zk1 ./oxkeeper member recover zoo1.cfg --yes");
     site.servers[0] = site.launch(1);
     eventually(|| site.try_run("ox status | grep '1 of 1'").is_ok());
+    let report =
+        site.run("ip netns exec zk1 ./oxkeeper doctor zoo1.cfg --seconds 60 || [ $? = 1 ]");
+    assert!(report.contains("Looked at") && !report.contains("BROKEN"), "{report}");
     site.follow_plan("add 'server.5=zk5:2888:3888;2181'");
     site.shows("ox status; on 5 ls /", &["2 of 2 voters", "kept"]);
 }

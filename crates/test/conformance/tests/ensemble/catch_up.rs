@@ -10,6 +10,8 @@ use testkit::ensemble::{Ensemble, EnsembleOptions, Flow, MyId};
 use testkit::java::ServerKind::Ox;
 use testkit::probe;
 
+use super::damage::edit_snapshot;
+
 /// It never leads: the others have all it has, and higher numbers.
 const LATE: MyId = 1;
 const NODES_A_ROUND: usize = 20;
@@ -159,6 +161,26 @@ fn a_leader_without_its_files_synchronizes_the_server_that_completes_its_quorum(
         files.iter().for_each(remove);
         away.check_return();
     }
+}
+
+#[test]
+fn the_tree_replaces_a_snapshot_that_the_server_which_completes_the_quorum_rejects() {
+    let mut away = Away::begin(&by_snapshot());
+    let mut client = away.ensemble.client(away.leader()).unwrap();
+    client.create("/7", b"right value", 0).unwrap();
+    let created = client.exists("/7", false).unwrap().unwrap().czxid;
+    // A restart brings one snapshot, and no later one replaces it.
+    [2, 3].into_iter().for_each(|id| away.ensemble.stop(id).unwrap());
+    [2, 3].into_iter().for_each(|id| away.ensemble.start(id).unwrap());
+    let leader = away.leader();
+    let has_snapshot = |_: &Ensemble| away.snapshots().iter().any(|file| file.zxid >= created);
+    away.ensemble.wait_until("the leader has a snapshot", has_snapshot).unwrap();
+    away.ensemble.kill(if leader == 2 { 3 } else { 2 });
+    away.ensemble.wait_until("the quorum is lost", |all| all.mode(leader).is_none()).unwrap();
+    edit_snapshot(away.ensemble.data_dir(leader), false);
+    away.ensemble.start(LATE).unwrap();
+    away.check_tree();
+    assert!(away.ensemble.output(LATE).contains("digest mismatch in the leader's snapshot"));
 }
 
 #[test]
