@@ -94,7 +94,10 @@ export const REASONS: Catalog = {
     ["it did not acknowledge {zxid:word} within syncLimit", "对方未在 syncLimit 内确认 {zxid}"],
     ["no packet from it within syncLimit", "在 syncLimit 内未收到对方的数据包"],
     ["no heartbeat within oxkeeper.heartbeatTimeoutMs", "在 oxkeeper.heartbeatTimeoutMs 内未收到心跳"],
-    ["this server's disk does not deliver its history in time; the tree is sent from memory instead", "本服务器的磁盘未能及时读出历史；改为从内存发送数据树"],
+    [
+      "this server's disk does not deliver its history in time; the tree is sent from memory instead",
+      "本服务器的磁盘未能及时读出历史；改为从内存发送数据树",
+    ],
     ["too many observers are being synchronized", "正在同步的 Observer 过多"],
     [
       "it has sent a write of a session that has moved, which a Java leader would accept",
