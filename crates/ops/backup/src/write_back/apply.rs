@@ -583,13 +583,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_unreadable_node_is_a_shortfall_only_while_its_counter_is_behind() {
-        let server = ServerOptions::new()
-            .property(
-                "zookeeper.DigestAuthenticationProvider.superDigest",
-                "super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
-            )
-            .start(ServerKind::Ox)
-            .unwrap();
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
         let is_whole = async |client: &Client, subtree: &Subtree, args: &WriteOptions| {
             let plan = Plan::make(client.clone(), subtree, args, 1, &Silent).await.unwrap();
             assert_eq!(plan.actions, [Action::Unreadable]);
@@ -608,13 +602,26 @@ mod tests {
             let again = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
             assert_eq!(again.counters_left().count(), usize::from(path == "/left"));
             assert_eq!(is_whole(&client, &subtree, &KEEPING).await, path == "/finished");
-            let open = client.acl("/zookeeper").await.unwrap().0;
-            let closed = subtree::parse_acl(&["world:anyone:ra".to_owned()]).unwrap();
-            let admin = Client::connect(&server.connect_string()).await.unwrap();
-            admin.add_auth("digest", b"super:test").await.unwrap();
-            admin.set_acl("/zookeeper", &closed, None).await.unwrap();
-            assert!(!is_whole(&client, &subtree, &KEEPING).await, "no mark could have been set");
-            admin.set_acl("/zookeeper", &open, None).await.unwrap();
+        }
+    }
+
+    #[tokio::test]
+    async fn a_missing_mark_proves_nothing_once_its_parent_was_closed() {
+        let server = ServerOptions::new().start(ServerKind::Ox).unwrap();
+        let client = Client::connect(&server.connect_string()).await.unwrap();
+        let acl = |entry: &str| subtree::parse_acl(&[entry.to_owned()]).unwrap();
+        let node = Node::read_only("/a", Data::NULL);
+        let subtree = subtree_of(Node { acl: acl("ip:192.0.2.1:cdrwa"), counter: 5, ..node });
+        let (leaving, keeping) = (WriteOptions { max_sequence_steps: Some(1), ..KEEPING }, KEEPING);
+        let plan = async |args| Plan::make(client.clone(), &subtree, args, 1, &Silent).await;
+        client.set_acl("/zookeeper", &acl("world:anyone:ra"), None).await.unwrap();
+        apply(&client, &plan(&leaving).await.unwrap(), 1, &Silent).await.unwrap();
+        for parent in ["world:anyone:ra", "world:anyone:cdrwa"] {
+            client.set_acl("/zookeeper", &acl(parent), None).await.unwrap();
+            let shortfalls = plan(&keeping).await.unwrap().shortfalls();
+            assert!(shortfalls.concat().contains("cannot tell"), "{parent}");
+            let warnings = String::from_iter(plan(&leaving).await.unwrap().counters_left());
+            assert!(warnings.contains("cannot tell"), "{parent}");
         }
     }
 

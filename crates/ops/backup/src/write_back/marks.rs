@@ -17,14 +17,61 @@ fn mark_of(path: &str) -> String {
     format!("{PARENT}/unfinished-{:08x}", crc32fast::hash(path.as_bytes()))
 }
 
-/// What a caller is told of a marked node that it cannot read.
-pub(super) fn sentence(path: &str) -> String {
-    format!(
-        "an earlier run has not finished {}, as {} shows; to restore its sequence counter and its ACL, \
-         log in as its owner or as the super user",
-        escape_controls(path),
-        mark_of(path)
-    )
+/// What a plan knows of the counter of a protected node that exists.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Counter {
+    Restored,
+    /// The caller cannot read the node.
+    Hidden,
+    /// The same, and `--max-sequence-steps` leaves the counter out.
+    HiddenAndLeftOut,
+}
+
+/// What the marks tell of earlier runs.
+#[derive(Debug, Default)]
+pub(super) struct Findings {
+    /// About the hidden counters that have to be restored, and may be behind.
+    pub(super) shortfalls: Vec<String>,
+    /// The same about those that are left out.
+    pub(super) warnings: Vec<String>,
+    /// Whether a restored counter still has its mark.
+    pub(super) has_stale_mark: bool,
+}
+
+impl Findings {
+    /// `paths_with` gives the nodes of each kind.
+    pub(super) async fn read<'a>(
+        client: &Client,
+        paths_with: impl Fn(Counter) -> Vec<&'a str>,
+    ) -> Result<Self, Error> {
+        Ok(Findings {
+            shortfalls: doubts(client, &paths_with(Counter::Hidden)).await?,
+            warnings: doubts(client, &paths_with(Counter::HiddenAndLeftOut)).await?,
+            has_stale_mark: !find(client, &paths_with(Counter::Restored)).await?.is_empty(),
+        })
+    }
+}
+
+/// Why the counters of these unreadable nodes may be behind. None is, if this is empty.
+async fn doubts(client: &Client, paths: &[&str]) -> Result<Vec<String>, Error> {
+    let Some(first) = paths.first() else { return Ok(Vec::new()) };
+    let marked = find(client, paths).await?;
+    if marked.is_empty() && !are_reliable(client).await? {
+        return Ok(vec![format!(
+            "these credentials cannot read {}, and so cannot tell whether an earlier run has restored \
+             its sequence counter; log in as its owner or as the super user",
+            escape_controls(first)
+        )]);
+    }
+    let sentence = |path| {
+        format!(
+            "an earlier run has not finished {}, as {} shows; to restore its sequence counter and its ACL, \
+             log in as its owner or as the super user",
+            escape_controls(path),
+            mark_of(path)
+        )
+    };
+    Ok(marked.into_iter().map(sentence).collect())
 }
 
 pub(super) async fn set(client: &Client, paths: &[&str]) -> Result<(), Error> {
@@ -36,17 +83,19 @@ pub(super) async fn remove(client: &Client, paths: &[&str]) -> Result<(), Error>
 }
 
 /// Those of `paths` that have a mark.
-pub(super) async fn find<'a>(client: &Client, paths: &[&'a str]) -> Result<Vec<&'a str>, Error> {
+async fn find<'a>(client: &Client, paths: &[&'a str]) -> Result<Vec<&'a str>, Error> {
     let stats = ask(paths, |mark| client.exists(mark)).await?;
     let marked = paths.iter().zip(stats).filter(|(_, stat)| stat.flatten().is_some());
     Ok(marked.map(|(path, _)| *path).collect())
 }
 
-/// Whether every caller can set marks. Otherwise a missing one proves nothing.
-pub(super) async fn are_reliable(client: &Client) -> Result<bool, Error> {
+/// Whether every caller could set marks. Otherwise a missing one proves nothing. An ACL that was changed
+/// may have refused an earlier run.
+async fn are_reliable(client: &Client) -> Result<bool, Error> {
     let is_open = match client.acl(PARENT).await {
         Err(error) if matches!(error.code(), ErrorCode::NoAuth | ErrorCode::NoNode) => false,
-        reply => admits_children(&reply?.0),
+        Err(error) => return Err(error),
+        Ok((acl, stat)) => admits_children(&acl) && stat.aversion == 0,
     };
     Ok(is_open && coverage::ask(client, PARENT).await?.is_some_and(|it| it != Coverage::Whole))
 }

@@ -12,8 +12,9 @@ use ops::{Fingerprint, counted, escape_controls, subtree};
 use proto::{AclList, Data, EphemeralType, Stat, guard, path, perms};
 
 use super::apply::needs_final_acl;
+use super::marks::{Counter, Findings};
 use super::refill::{is_mere_parent, is_unwritten};
-use super::{Node, Subtree, WriteOptions, acl, join, marks};
+use super::{Node, Subtree, WriteOptions, acl, join};
 use crate::observer::{Observer, Unit};
 
 /// How many nodes are requested ahead of their replies.
@@ -76,14 +77,7 @@ pub struct Plan<'a> {
     pub(super) common_acls: BTreeMap<usize, AclList>,
     /// The nodes that an interrupted `--overwrite` has left with a temporary ACL and their present value.
     unfinished: Vec<&'a str>,
-    /// The unreadable nodes whose counters an earlier run has left behind.
-    marked: Vec<&'a str>,
-    /// The same, where `--max-sequence-steps` accepts that.
-    marked_and_left: Vec<&'a str>,
-    /// An unreadable node whose counter an earlier run may have left behind without a mark.
-    unverified: Option<&'a str>,
-    /// Whether a node has a mark although its counter is no longer behind.
-    has_stale_mark: bool,
+    marks: Findings,
     /// `Accepted` if the plan changes existing nodes under a leader without guards. Its openings say so.
     pub(super) unguarded: Unguarded,
     /// A hash of the present state of the nodes that the plan overwrites.
@@ -159,10 +153,7 @@ impl<'a> Plan<'a> {
             acl_guards: BTreeMap::new(),
             common_acls: BTreeMap::new(),
             unfinished: Vec::new(),
-            marked: Vec::new(),
-            marked_and_left: Vec::new(),
-            unverified: None,
-            has_stale_mark: false,
+            marks: Findings::default(),
             unguarded: Unguarded::Refused,
             fingerprint: Fingerprint::default(),
         };
@@ -224,7 +215,7 @@ impl<'a> Plan<'a> {
         let writes = |(index, _, action)| {
             matches!(action, Create | Finish { .. } | Overwrite { .. }) || self.advances(index)
         };
-        self.extras.is_empty() && !self.nodes().any(writes) && !self.has_stale_mark
+        self.extras.is_empty() && !self.nodes().any(writes) && !self.marks.has_stale_mark
     }
 
     /// How many nodes `--prune` deletes.
@@ -290,43 +281,29 @@ impl<'a> Plan<'a> {
             )
         });
         let shortfalls = blocked.into_iter().chain(unreadable).chain(counters).chain(unfinished);
-        let marked = self.marked.iter().map(|path| marks::sentence(path));
-        let unverified = self.unverified.map(|path| {
-            format!(
-                "these credentials cannot read {}, and so cannot tell whether an earlier run has restored \
-                 its sequence counter; log in as its owner or as the super user",
-                escape_controls(path)
-            )
-        });
-        shortfalls.chain(marked).chain(unverified).collect()
+        shortfalls.chain(self.marks.shortfalls.iter().cloned()).collect()
     }
 
     async fn find_marks(&mut self, client: &Client) -> Result<(), Error> {
-        let is_left_by_choice = |node: &Node| {
-            let steps = (node.counter as usize).saturating_sub(node.children.len());
-            self.args.max_sequence_steps.is_some_and(|max| steps > max as usize)
-        };
-        let unreadable = self.hidden_counters(|index| {
-            self.actions[index] == Action::Unreadable
-                && !is_left_by_choice(&self.subtree.nodes[index])
-        });
-        let whole = self.hidden_counters(|index| {
-            matches!(self.actions[index], Action::Same | Action::Keep) && self.steps[index] == 0
-        });
-        let left = self.hidden_counters(|index| {
-            self.actions[index] == Action::Unreadable
-                && is_left_by_choice(&self.subtree.nodes[index])
-        });
-        self.marked_and_left = marks::find(client, &left).await?;
-        self.has_stale_mark = !marks::find(client, &whole).await?.is_empty();
-        self.marked = marks::find(client, &unreadable).await?;
-        if self.marked.is_empty() && !unreadable.is_empty() && !marks::are_reliable(client).await? {
-            self.unverified = Some(unreadable[0]);
-        }
+        let paths_with = |kind| self.hidden_counters(|index| self.counter(index) == Some(kind));
+        self.marks = Findings::read(client, paths_with).await?;
         Ok(())
     }
 
-    /// The paths of the wanted nodes that need a [mark](marks) while their counters are behind.
+    /// `None` if the plan writes the node, or sees that its counter is behind.
+    fn counter(&self, index: usize) -> Option<Counter> {
+        let node = &self.subtree.nodes[index];
+        let steps = (node.counter as usize).saturating_sub(node.children.len());
+        let is_left_out = self.args.max_sequence_steps.is_some_and(|max| steps > max as usize);
+        match self.actions[index] {
+            Action::Unreadable if is_left_out => Some(Counter::HiddenAndLeftOut),
+            Action::Unreadable => Some(Counter::Hidden),
+            Action::Same | Action::Keep if self.steps[index] == 0 => Some(Counter::Restored),
+            _ => None,
+        }
+    }
+
+    /// The paths of the wanted nodes that need a [mark](super::marks) while their counters are behind.
     pub(super) fn hidden_counters(&self, is_wanted: impl Fn(usize) -> bool) -> Vec<&'a str> {
         let nodes =
             self.nodes().filter(|(index, node, _)| node.has_hidden_counter() && is_wanted(*index));
@@ -343,7 +320,7 @@ impl<'a> Plan<'a> {
                 "the sequence counter of {path} is not restored without --max-sequence-steps {steps}"
             )
         });
-        too_far.chain(self.marked_and_left.iter().map(|path| marks::sentence(path)))
+        too_far.chain(self.marks.warnings.iter().cloned())
     }
 
     /// Returns whether the node may have children.
