@@ -117,7 +117,9 @@ pub use recover::{
     Note, Progress, Recovered, RecoveryError, RecoveryOptions, RecoverySink, is_marked_new, recover,
 };
 pub use salvage::Salvage;
-pub use set_aside::{Keep, REASON_FILE, SET_ASIDE_FOLDERS, copy_aside, set_aside};
+pub use set_aside::{
+    Keep, REASON_FILE, SET_ASIDE_FOLDERS, copy_aside, is_set_aside_folder, set_aside,
+};
 pub use state::{Condition, EpochEnds, STATE_FILE, State, StateFile};
 pub use truncate::truncate;
 

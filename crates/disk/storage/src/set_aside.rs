@@ -22,6 +22,11 @@ const EPOCH_FILES: [&str; 2] = ["currentEpoch", "currentEpoch.tmp"];
 const PARTIAL_FILE: &str = "partial-copy";
 const COPY_STEP_BYTES: usize = 1 << 20;
 
+/// Whether a folder of this name holds a replaced history. A server needs no rights in it.
+pub fn is_set_aside_folder(name: &str) -> bool {
+    name.split('.').next() == Some(FOLDER)
+}
+
 /// How long the history is kept that a leader's snapshot replaces.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Keep {

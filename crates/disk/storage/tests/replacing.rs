@@ -387,6 +387,18 @@ fn a_member_whose_history_was_set_aside_does_not_count_before_it_has_a_new_one()
 }
 
 #[test]
+fn what_is_in_the_way_of_a_history_that_is_set_aside_is_kept_under_another_name() {
+    let (mem, vfs) = member(&dirs());
+    // A file stands for a folder that cannot be written.
+    mem.put("/data/version-2/set-aside", b"second");
+    mem.put("/data/version-2/set-aside.locked-1", b"first");
+    let folders = set_aside(&*vfs, &dirs(), "damaged").unwrap();
+    assert!(mem.read(folders[0].join("snapshot.10")).is_ok());
+    assert_eq!(mem.read("/data/version-2/set-aside.locked-1").unwrap(), b"first");
+    assert_eq!(mem.read("/data/version-2/set-aside.locked-2").unwrap(), b"second");
+}
+
+#[test]
 fn a_truncation_that_needs_a_snapshot_from_the_leader_says_so() {
     let options = RecoveryOptions::default();
     let refused = |vfs: &Arc<dyn Vfs>, to| {

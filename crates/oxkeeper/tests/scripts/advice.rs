@@ -64,6 +64,9 @@ fn started_once_as_root() {
     assert_line(&host.run("zkServer.sh start").stdout, &["already running"]);
     host.root("zkServer.sh stop");
     host.follow_advice("nobody", "foreign-files", true);
+    host.root(&format!("mkdir {HOME}/data/version-2/set-aside.old"));
+    assert!(host.findings_as("nobody").iter().all(|found| found["check"] != "foreign-files"));
+    host.root(&format!("rmdir {HOME}/data/version-2/set-aside.old"));
     host.user(&format!("mkdir {HOME}/data/version-2/incoming"));
     host.follow_advice("nobody", "history-left", true);
     assert_data_is_kept(&host);

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use storage::vfs::OsVfs;
-use storage::{Keep, NamedFile, SET_ASIDE_FOLDERS};
+use storage::{Keep, NamedFile, is_set_aside_folder};
 
 use crate::evidence::{DataFiles, Evidence, PidFile};
 use crate::finding::{Problem, Severity};
@@ -62,11 +62,6 @@ pub(super) fn pid_file(evidence: &Evidence) -> Vec<Problem> {
     wrong.filter(|file| !file.is_live).map(found).collect()
 }
 
-/// Whether a server has moved this folder out of its way, because it could not write there.
-pub(super) fn is_locked(name: &str) -> bool {
-    name.starts_with("set-aside") && name.contains(".locked-")
-}
-
 /// Leftovers of repairs and of interrupted synchronizations.
 pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
     let mut found = Vec::new();
@@ -81,7 +76,13 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
             };
             let start = || evidence.installation.control("start", evidence.config_of(data)?);
             found.push(match &*name {
-                name if file.is_dir && (SET_ASIDE_FOLDERS.contains(&name) || is_locked(name)) => found_with(
+                name if file.is_dir && name == Keep::UntilPurged.folder() => found_with(
+                    Severity::Hint,
+                    &format!("{} MiB that a leader's snapshot has replaced are kept here", mib()),
+                )
+                .fix("They are needed only if that snapshot was wrong. Delete them only when the ensemble has all the \
+                     data that you expect."),
+                name if file.is_dir && is_set_aside_folder(name) => found_with(
                     if data.has_history() { Severity::Hint } else { Severity::Risk },
                     &format!("a replaced history of {} MiB was set aside here", mib()),
                 )
@@ -89,12 +90,6 @@ pub(super) fn leftovers(evidence: &Evidence) -> Vec<Problem> {
                     "It may be the only copy of some nodes. Delete it only when this member \
                       follows its leader and the ensemble has all the data that you expect.",
                 ),
-                name if file.is_dir && name == Keep::UntilPurged.folder() => found_with(
-                    Severity::Hint,
-                    &format!("{} MiB that a leader's snapshot has replaced are kept here", mib()),
-                )
-                .fix("They are needed only if that snapshot was wrong. Delete them only when the ensemble has all the \
-                     data that you expect."),
                 _ if evidence.is_in_use(data) => continue,
                 "incoming" if file.is_dir => found_with(
                     Severity::Risk,

@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use super::directories::is_locked;
+use storage::is_set_aside_folder;
+
 use crate::evidence::{DataFiles, Denied, DirState, Evidence, FileFacts, User};
 use crate::finding::{Problem, Severity};
 use crate::shell::{path, quote};
@@ -68,7 +69,10 @@ pub(super) fn foreign_files(evidence: &Evidence) -> Vec<Problem> {
         let below = || data.files.iter().filter(|file| file.path.starts_with(&dir));
         // The directory comes first. Root can use anybody's files, so it never has to own them.
         let owner = below().map(|file| file.owner).find(|owner| *owner != 0)?;
-        let is_unused = |path: &Path| path.iter().any(|name| is_locked(&name.to_string_lossy()));
+        let is_unused = |path: &Path| {
+            let mut names = path.iter().skip(dir.iter().count());
+            names.next().is_some_and(|name| is_set_aside_folder(&name.to_string_lossy()))
+        };
         let mut foreign = below().filter(|file| file.owner != owner && !is_unused(&file.path));
         let first = foreign.next()?;
         let owner = User::new(owner).to_string();

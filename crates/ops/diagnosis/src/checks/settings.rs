@@ -4,7 +4,7 @@ use std::path::Path;
 
 use config::{Error, Note, Origin, parse_purge_interval};
 
-use crate::evidence::{ConfigFile, DataFiles, Evidence, ServerSettings};
+use crate::evidence::{ConfigFile, DataFiles, Evidence, History, ServerSettings};
 use crate::finding::{Problem, Severity};
 use crate::repair::Repair;
 use crate::secrets;
@@ -207,7 +207,8 @@ pub(super) fn purge(evidence: &Evidence) -> Vec<Problem> {
             && config.value("oxkeeper.diskLimit").is_none_or(is_zero)
     };
     let found = |config: ServerSettings<'_>| {
-        let data = config.data(evidence).filter(|data| data.has_history());
+        let data = config.data(evidence);
+        let data = data.filter(|it| it.has_history() || matches!(it.history, History::Unknown(_)));
         let what = match data.map_or(0, |data| data.snapshots.len()) {
             0 => format!("{INTERVAL} is off: old snapshots and logs will never be deleted"),
             snapshots => format!(
