@@ -344,6 +344,9 @@ pub struct Restored {
     /// Transactions of the log that are not in the tree, because they are not known to be
     /// committed.
     pub undecided: Vec<TxnRecord>,
+    /// The tree as of the recorded commit, if the log goes on after that. A learner can be sent it before a
+    /// quorum has confirmed the rest.
+    pub committed_version: Option<Snapshot>,
     /// What the log can replay. A standalone server needs none.
     pub timeline: Option<Timeline>,
     /// Whether the snapshot does not have its own digest, and the log has not put that right.

@@ -154,6 +154,41 @@ impl DataTree {
         }
     }
 
+    /// Begins another snapshot of the version of `plan`, which must not have been walked.
+    pub fn repeat_snapshot(&self, plan: &SnapshotPlan) -> SnapshotPlan {
+        if !self.snapshots.contains(&plan.version) {
+            // As with the plan itself, this tree emits no node of it.
+            return plan.clone();
+        }
+        let original = plan.version.0.read().unwrap_or_else(PoisonError::into_inner);
+        let copy = Snapshot {
+            used: original.used.clone(),
+            saved: original.saved.clone(),
+            walked: original.walked.iter().map(|_| AtomicU64::new(0)).collect(),
+            ..*original
+        };
+        drop(original);
+        SnapshotPlan { version: self.snapshots.add(copy), ..plan.clone() }
+    }
+
+    /// Emits all of the snapshot's nodes at once, for a tree that nobody waits for.
+    ///
+    /// # Errors
+    /// The first one of `out`, which gets no node after that.
+    pub fn walk_whole_snapshot<E>(
+        &self,
+        plan: &SnapshotPlan,
+        mut out: impl FnMut(SnapshotNode<'_>) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut result = Ok(());
+        self.walk_snapshot(plan, &mut SnapshotCursor::default(), usize::MAX, &mut |node| {
+            if result.is_ok() {
+                result = out(node);
+            }
+        });
+        result
+    }
+
     /// Emits the snapshot's nodes: the root first, parents before children. It emits about
     /// `budget_nodes` nodes and returns true when done. Transactions may be applied between calls.
     /// A tree that has replaced the plan's own is done at once.

@@ -183,6 +183,24 @@ fn a_parent_that_was_walked_and_removed_still_names_its_children() {
 }
 
 #[test]
+fn a_version_that_is_kept_can_be_walked_again_and_again() {
+    let mut world = World::new();
+    for path in ["/a", "/a/child", "/b"] {
+        world.done(&create(path));
+    }
+    let expected = dump(&world.tree);
+    let kept = world.tree.begin_snapshot();
+    for (deleted, created) in [("/a/child", "/c"), ("/a", "/b/d"), ("/b/d", "/a")] {
+        world.done(&delete(deleted));
+        let plan = world.tree.repeat_snapshot(&kept);
+        world.done(&create(created));
+        let mut seen = Dump::new();
+        assert!(walk(&world.tree, &mut SnapshotCursor::default(), 99, &plan, &mut seen));
+        assert_eq!(seen, expected);
+    }
+}
+
+#[test]
 fn a_tree_that_grew_in_mixed_order_is_walked_depth_first() {
     let mut world = World::new();
     for path in ["/a", "/b", "/a/1", "/b/1", "/a/2", "/b/1/x", "/a/1/x"] {

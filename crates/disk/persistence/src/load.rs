@@ -13,6 +13,8 @@ use crate::rebuild::Rebuild;
 pub enum Scope {
     /// All of it.
     Everything,
+    /// All of it. The version of the tree at this zxid, which is committed, is kept too.
+    KeepingVersion(Zxid),
     /// Only the committed part; the rest is returned unapplied.
     UpTo(Zxid),
 }

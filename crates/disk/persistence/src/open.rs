@@ -115,7 +115,9 @@ impl Files {
         let is_marked_new = storage::is_marked_new(&*self.vfs, &self.dirs);
         let mut files = self.clone();
         files.recovery.may_end_early = !options.is_only_voter;
-        let loaded = files.load_or_end(Scope::Everything);
+        // Loading may change the state. The peer compares the kept version with the final one.
+        let (_, state) = storage::StateFile::open(self.vfs.clone(), &self.dirs.snap_dir())?;
+        let loaded = files.load_or_end(Scope::KeepingVersion(state.unwrap_or_default().committed));
         let mut store = StateStore::open(self)?;
         let (loaded, readable, found) = match loaded {
             Ok(loaded) => {

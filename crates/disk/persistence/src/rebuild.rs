@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use peer::Restored;
+use peer::{Restored, Snapshot};
 use proto::{AclList, OpCode, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 use storage::snapshot::{SnapshotNode, SnapshotTail};
 use storage::{Progress, RecoverySink};
@@ -27,6 +27,8 @@ pub(crate) struct Rebuild {
     watches: Watches,
     scope: Scope,
     undecided: Vec<TxnRecord>,
+    /// See [`Restored::committed_version`].
+    committed_version: Option<Snapshot>,
     /// The last record of the logs that the snapshot holds, until the first one after it.
     last_skipped: Option<Zxid>,
     /// The digest that the snapshot states for its own zxid, unless it is in another encoding.
@@ -47,6 +49,7 @@ impl Rebuild {
             watches: Watches::new(),
             scope,
             undecided: Vec::new(),
+            committed_version: None,
             last_skipped: None,
             snapshot_digest: None,
             contradicts_snapshot: false,
@@ -72,13 +75,14 @@ impl Rebuild {
         if let Some(digest) = self.snapshot_digest {
             self.timeline.set_snapshot_digest(self.timeline.snapshot().0, digest);
         }
-        let Rebuild { undecided, timeline, contradicts_snapshot, .. } = self;
+        let Rebuild { undecided, committed_version, timeline, contradicts_snapshot, .. } = self;
         (
             tree,
             Restored {
                 sessions,
                 last_zxid,
                 undecided,
+                committed_version,
                 timeline: Some(timeline),
                 contradicts_snapshot,
             },
@@ -134,6 +138,7 @@ impl RecoverySink for Rebuild {
         self.loader = Some((zxid, Loader::new(self.options, acls)));
         self.timeline = self.timeline.restarted(zxid, 0);
         self.undecided.clear();
+        self.committed_version = None;
         self.tree = None;
         self.sessions = sessions.iter().copied().collect();
         Ok(())
@@ -175,6 +180,13 @@ impl RecoverySink for Rebuild {
         }
         let options = self.options;
         let tree = self.tree.get_or_insert_with(|| DataTree::new(options));
+        if let Scope::KeepingVersion(committed) = self.scope
+            && (tree.last_processed()..record.header.zxid).contains(&committed)
+            && tree.last_processed() > self.timeline.snapshot().0
+        {
+            let sessions = self.sessions.iter().map(|(id, timeout)| (*id, *timeout)).collect();
+            self.committed_version = Some(Snapshot { plan: tree.begin_snapshot(), sessions });
+        }
         match &record.txn {
             Txn::CreateSession { timeout_ms } => {
                 self.sessions.insert(record.header.client_id, *timeout_ms);

@@ -16,7 +16,6 @@ use proto::{TxnDigest, Zxid, ZxidDigest};
 use storage::snapshot::{SnapshotOptions, SnapshotTail, SnapshotWriter};
 use storage::vfs::{OsVfs, Vfs};
 use storage::{Condition, DataDirs, EpochStore, Epochs, StateFile};
-use tree::SnapshotCursor;
 
 use crate::error::{Error, Result, refuse};
 use crate::observer::{Observer, Unit};
@@ -32,7 +31,6 @@ const PID_FILE: &str = "zookeeper_server.pid";
 const EPOCH_MARGIN: u32 = 1 << 16;
 /// Leaves room below the highest epoch, which is 2^31 - 1.
 pub(crate) const EPOCH_MAX: u32 = i32::MAX as u32 - EPOCH_MARGIN;
-const STEP_NODES: usize = 4096;
 
 /// The epoch of the new history. It varies with the point: Java servers that were restored to
 /// different points by mistake would otherwise take each other for equal.
@@ -120,7 +118,7 @@ fn entries(dir: &Path) -> Result<Vec<PathBuf>> {
 /// Writes the directory, all of it or nothing. Servers will begin at the zxid `start`.
 pub(crate) fn write(
     dirs: &DataDirs,
-    state: &mut State,
+    state: &State,
     start: Zxid,
     observer: &dyn Observer,
 ) -> Result<()> {
@@ -150,7 +148,7 @@ pub(crate) fn write(
 fn write_snapshot(
     vfs: &Arc<dyn Vfs>,
     dir: &Path,
-    state: &mut State,
+    state: &State,
     start: Zxid,
     observer: &dyn Observer,
 ) -> Result<()> {
@@ -160,18 +158,10 @@ fn write_snapshot(
     let mut writer =
         SnapshotWriter::create(vfs.clone(), dir, start, options, &sessions, &plan.acls)?;
     let mut progress = observer.progress(Unit::NodesWritten, Some(plan.nodes as u64));
-    let mut cursor = SnapshotCursor::default();
-    let mut is_done = false;
-    while !is_done {
-        let mut result = Ok(());
-        is_done = state.tree.walk_snapshot(&plan, &mut cursor, STEP_NODES, &mut |node| {
-            if result.is_ok() {
-                result = writer.node(node.path, node.data.bytes(), node.acl_key, &node.stat);
-                progress.add(1);
-            }
-        });
-        result?;
-    }
+    state.tree.walk_whole_snapshot(&plan, |node| {
+        progress.add(1);
+        writer.node(node.path, node.data.bytes(), node.acl_key, &node.stat)
+    })?;
     let digest =
         ZxidDigest { zxid: start, version: TxnDigest::VERSION, digest: state.tree.digest() };
     writer.finish(&SnapshotTail { digest: Some(digest), last_zxid: Some(start) })?;

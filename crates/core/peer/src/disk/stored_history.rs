@@ -14,7 +14,7 @@ use zab::member::Recovered;
 use zab::wire::ProposedTxn;
 use zab::{CommittedTree, Timeline};
 
-use crate::StorageCommand;
+use crate::{Snapshot, StorageCommand};
 
 /// The history of a member, and how much of it is durable and committed.
 #[derive(Debug)]
@@ -35,24 +35,24 @@ pub(crate) struct StoredHistory {
 }
 
 /// What is known about the tree in memory.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 enum TreeState {
-    /// It may hold more than is committed.
-    Loaded,
+    /// It may hold more than is committed. It may have kept an earlier version that does not.
+    Loaded(Option<Box<Snapshot>>),
     Committed,
     /// It has failed its check.
     Wrong,
 }
 
 impl StoredHistory {
-    pub(crate) fn new(timeline: Timeline, recovered: Recovered) -> Self {
+    pub(crate) fn new(timeline: Timeline, recovered: Recovered, version: Option<Snapshot>) -> Self {
         let committed = timeline.snapshot().0.max(recovered.position.committed);
         StoredHistory {
             committed,
             tree: if timeline.last() == committed {
                 TreeState::Committed
             } else {
-                TreeState::Loaded
+                TreeState::Loaded(version.filter(|it| it.plan.zxid <= committed).map(Box::new))
             },
             recent: VecDeque::new(),
             recent_bytes: 0,
@@ -89,7 +89,7 @@ impl StoredHistory {
 
     /// A quorum has confirmed what the tree holds.
     pub(crate) fn confirm_tree(&mut self) {
-        if self.tree == TreeState::Loaded {
+        if let TreeState::Loaded(_) = self.tree {
             self.tree = TreeState::Committed;
         }
     }
@@ -100,11 +100,30 @@ impl StoredHistory {
         self.timeline.set_tree(None);
     }
 
-    /// Lets learners be sent this tree, if it is confirmed. They never get a snapshot that would have to be
-    /// truncated.
+    /// Lets learners be sent this tree if it is confirmed, or else its committed version. They never get a
+    /// snapshot that would have to be truncated.
     pub(crate) fn offer_tree(&mut self, tree: Option<CommittedTree>) {
-        self.timeline
-            .set_tree(tree.filter(|_| self.tree == TreeState::Committed && !self.is_reloading));
+        let offered = tree.filter(|_| !self.is_reloading).and_then(|tree| match &self.tree {
+            TreeState::Committed => Some(tree),
+            TreeState::Loaded(Some(version)) => {
+                Some(CommittedTree { zxid: version.plan.zxid, ..tree })
+            }
+            TreeState::Loaded(None) | TreeState::Wrong => None,
+        });
+        self.timeline.set_tree(offered);
+    }
+
+    /// What is offered in place of a tree that is not confirmed.
+    pub(crate) fn committed_version(&self) -> Option<&Snapshot> {
+        match &self.tree {
+            TreeState::Loaded(version) => version.as_deref(),
+            TreeState::Committed | TreeState::Wrong => None,
+        }
+    }
+
+    /// Whether a learner can be served without any file. The entries after an earlier version are in the log.
+    pub(crate) fn needs_no_files(&self) -> bool {
+        self.tree == TreeState::Committed && self.timeline.has_tree()
     }
 
     pub(crate) fn commit(&mut self, upto: Zxid) {
@@ -154,7 +173,7 @@ impl StoredHistory {
     /// Ends a reload of the tree. `found` shows which snapshot is left on the disk.
     pub(crate) fn reloaded(&mut self, found: Option<&Timeline>) {
         self.is_reloading = false;
-        self.tree = TreeState::Loaded;
+        self.tree = TreeState::Loaded(None);
         if let Some(found) = found {
             self.timeline.reloaded(found);
         }

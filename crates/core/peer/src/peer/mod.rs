@@ -177,13 +177,15 @@ impl Peer {
         // A copy may be all that is left, so it keeps its vote. No learner installs its snapshot.
         let has_failed_check =
             restored.contradicts_snapshot && ensemble.recovered.integrity == Integrity::Intact;
+        let committed_version = restored.committed_version.take();
+        let history = StoredHistory::new(timeline, ensemble.recovered, committed_version);
         let mut peer = Peer::new(settings, rules, restored, first_session, now);
         if peer.settings.local_sessions != LocalSessions::Off {
             // A leader drops a silent learner within this time.
             let limits = ensemble.member.limits;
             peer.sessions.keep_ended(2 * (limits.init_ms() + limits.sync_ms()));
         }
-        let ensemble = Ensemble::new(ensemble, timeline, now.monotonic_ms);
+        let ensemble = Ensemble::new(ensemble, history, now.monotonic_ms);
         peer.ensemble = Some(Box::new(ensemble));
         if has_failed_check {
             peer.feed(member::Input::FailedCheck);
@@ -519,7 +521,7 @@ impl Peer {
 }
 
 impl Ensemble {
-    fn new(settings: EnsembleSettings, timeline: Timeline, now_ms: i64) -> Self {
+    fn new(settings: EnsembleSettings, history: StoredHistory, now_ms: i64) -> Self {
         let member = match settings.view {
             Some(view) => Member::dynamic(settings.me, settings.member, view),
             None => Member::new(settings.me, settings.member, settings.quorums, settings.config),
@@ -528,7 +530,7 @@ impl Ensemble {
             me: settings.me,
             member: member.with_former_members(settings.former_members),
             role: Role::Idle,
-            history: StoredHistory::new(timeline, settings.recovered),
+            history,
             read_only: ReadOnly::new(settings.read_only_after_ms, now_ms),
             queues: SessionQueues::default(),
             reconnects: Reconnects::default(),

@@ -37,18 +37,30 @@ impl Peer {
             Item::Entries { after, ends, .. } => {
                 ends.last().and_then(|upto| history.entries(after, *upto))
             }
-            Item::Snapshot { zxid }
-                if zxid == tree.last_processed()
-                    && history.timeline().tree_in_place_of_files().is_some() =>
-            {
-                let sessions = self.sessions.committed();
-                Some(Item::Tree(Box::new(Snapshot { plan: tree.begin_snapshot(), sessions })))
+            Item::Snapshot { zxid } if history.timeline().tree_in_place_of_files().is_some() => {
+                Some(self.tree_at(zxid, tree).map_or(item, |tree| Item::Tree(Box::new(tree))))
             }
             item => Some(item),
         };
         if let Some(item) = item {
             self.emit(Output::ToLearner(learner, item));
         }
+    }
+
+    /// A snapshot of `tree` at `zxid`, if it has that version.
+    fn tree_at(&self, zxid: Zxid, tree: &DataTree) -> Option<Snapshot> {
+        if zxid == tree.last_processed() {
+            return Some(Snapshot {
+                plan: tree.begin_snapshot(),
+                sessions: self.sessions.committed(),
+            });
+        }
+        let version =
+            self.ensemble().history.committed_version().filter(|it| it.plan.zxid == zxid)?;
+        Some(Snapshot {
+            plan: tree.repeat_snapshot(&version.plan),
+            sessions: version.sessions.clone(),
+        })
     }
 
     pub(super) fn log_unreadable(&mut self, after: Zxid) {
@@ -82,7 +94,7 @@ impl Peer {
     /// Makes the learner start again, if it can then be served without the files.
     pub(super) fn files_hang(&mut self, learner: LearnerId, from: Zxid) {
         let history = &mut self.ensemble_mut().history;
-        if history.timeline().has_tree() {
+        if history.needs_no_files() {
             history.files_hang(from);
             self.close_learner(learner, Closed::FilesHang);
         }

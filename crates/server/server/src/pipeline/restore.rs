@@ -11,7 +11,7 @@ use proto::{SessionId, Zxid};
 use storage::snapshot::{SnapshotReader, SnapshotTail, SnapshotWriter};
 use storage::vfs::OsVfs;
 use tracing::info;
-use tree::{DataTree, Loader, SnapshotCursor, Watches};
+use tree::{DataTree, Loader, Watches};
 
 use super::core::CoreHandle;
 use super::history_id;
@@ -25,7 +25,6 @@ use crate::status::State;
 /// How long a restore waits for outstanding requests.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
-const STEP_NODES: usize = 4096;
 
 /// Why the tree was not replaced.
 #[derive(Debug, thiserror::Error)]
@@ -161,27 +160,15 @@ fn read(
 }
 
 /// Writes the tree as a snapshot, so that it survives a restart.
-fn write(
-    shared: &Shared,
-    dir: &Path,
-    uploaded: &mut Uploaded,
-) -> Result<SnapshotFile, storage::Error> {
+fn write(shared: &Shared, dir: &Path, uploaded: &Uploaded) -> Result<SnapshotFile, storage::Error> {
     let plan = uploaded.tree.begin_snapshot();
     let options = settings::snapshot(&shared.config);
     let vfs = Arc::new(OsVfs);
     let mut writer =
         SnapshotWriter::create(vfs, dir, plan.zxid, options, &uploaded.sessions, &plan.acls)?;
-    let mut cursor = SnapshotCursor::default();
-    let mut result = Ok(());
-    let mut is_done = false;
-    while !is_done && result.is_ok() {
-        is_done = uploaded.tree.walk_snapshot(&plan, &mut cursor, STEP_NODES, &mut |node| {
-            if result.is_ok() {
-                result = writer.node(node.path, node.data.bytes(), node.acl_key, &node.stat);
-            }
-        });
-    }
-    result?;
+    uploaded.tree.walk_whole_snapshot(&plan, |node| {
+        writer.node(node.path, node.data.bytes(), node.acl_key, &node.stat)
+    })?;
     let file = writer.finish(&SnapshotTail {
         digest: shared.config.tree.digest.then_some(plan.digest),
         last_zxid: Some(plan.zxid),

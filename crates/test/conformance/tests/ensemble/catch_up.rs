@@ -194,22 +194,30 @@ fn a_server_that_is_a_few_writes_behind_needs_no_file_of_the_leader() {
 
 #[test]
 fn a_tree_that_is_much_smaller_than_the_log_is_sent_in_its_place() {
-    for is_restarted in [false, true] {
+    for past in ["running", "stopped", "crashed"] {
         let mut away = Away::begin(&EnsembleOptions::voters([Ox; 3]));
         let leader = away.leader();
+        let other = if leader == 2 { 3 } else { 2 };
         let mut client = away.ensemble.client(leader).unwrap();
         for _ in 0..80 {
             client.set_data("/n0", &vec![b'x'; 500_000], -1).unwrap();
         }
-        if is_restarted {
-            away.ensemble.kill(if leader == 2 { 3 } else { 2 });
+        if past == "stopped" {
+            away.ensemble.kill(other);
             away.ensemble.stop(leader).unwrap();
+            away.ensemble.start(leader).unwrap();
+        } else if past == "crashed" {
+            away.ensemble.pause(other).unwrap();
+            client.set_data("/n1", b"undecided", -1).unwrap_err();
+            [leader, other].into_iter().for_each(|id| away.ensemble.kill(id));
             away.ensemble.start(leader).unwrap();
         }
         away.ensemble.start(LATE).unwrap();
         away.check_tree();
         let snapshots = storage::snapshots(&OsVfs, &away.ensemble.data_dir(LATE).join("version-2"));
-        assert!(snapshots.unwrap().iter().any(|file| file.len > 500_000), "{is_restarted}");
+        assert!(snapshots.unwrap().iter().any(|file| file.len > 500_000), "{past}");
+        let value = away.ensemble.client(LATE).unwrap().get_data("/n1", false).unwrap().0;
+        assert_eq!(value == b"undecided", past == "crashed");
     }
 }
 
