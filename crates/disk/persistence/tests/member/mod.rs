@@ -309,7 +309,7 @@ fn copies_of_logs_and_snapshots_are_ignored() {
 #[test]
 fn directories_of_earlier_releases_open_whole() {
     for (fixture, has_id) in
-        [("format-1", false), ("format-1-with-state", true), ("format-3", true)]
+        [("format-1", false), ("format-1-with-state", true), ("format-3", true), ("format-4", true)]
     {
         let vfs = MemVfs::new();
         vfs.create_dir_all("/data/version-2".as_ref()).unwrap();
