@@ -164,8 +164,8 @@ impl DataDirPlan {
     }
 
     /// Writes the directory, all of it or nothing.
-    pub fn apply(&mut self, observer: &dyn Observer) -> Result<()> {
-        data_dir::write(&self.dirs, &mut self.state, self.start, observer)
+    pub fn apply(&self, observer: &dyn Observer) -> Result<()> {
+        data_dir::write(&self.dirs, &self.state, self.start, observer)
     }
 
     /// The last transaction in the state.

@@ -111,7 +111,7 @@ impl Args {
             epoch: self.epoch,
             dry_run: self.write.dry_run,
         };
-        let mut plan = DataDirPlan::new(from, to, &Terminal(output))?;
+        let plan = DataDirPlan::new(from, to, &Terminal(output))?;
         match plan.access_change() {
             Some(change) if self.write.dry_run || self.write.yes => output.note(&change),
             Some(change) => wait_for(confirm(&change))?,

@@ -600,7 +600,8 @@ mod tests {
             apply(&client, &plan, 1, &Silent).await.unwrap();
             assert!(is_whole(&client, &subtree, &args).await, "{path}");
             let again = Plan::make(client.clone(), &subtree, &args, 1, &Silent).await.unwrap();
-            assert_eq!(again.counters_left().count(), usize::from(path == "/left"));
+            let expected = if path == "/left" { "has not finished" } else { "cannot tell" };
+            assert!(again.marks.warnings.concat().contains(expected), "{path}");
             assert_eq!(is_whole(&client, &subtree, &KEEPING).await, path == "/finished");
         }
     }
@@ -620,7 +621,7 @@ mod tests {
             client.set_acl("/zookeeper", &acl(parent), None).await.unwrap();
             let shortfalls = plan(&keeping).await.unwrap().shortfalls();
             assert!(shortfalls.concat().contains("cannot tell"), "{parent}");
-            let warnings = String::from_iter(plan(&leaving).await.unwrap().counters_left());
+            let warnings = plan(&leaving).await.unwrap().marks.warnings.concat();
             assert!(warnings.contains("cannot tell"), "{parent}");
         }
     }

@@ -27,12 +27,13 @@ pub(super) enum Counter {
     HiddenAndLeftOut,
 }
 
-/// What the marks tell of earlier runs.
+/// What is known of the counters that the caller cannot read.
 #[derive(Debug, Default)]
 pub(super) struct Findings {
-    /// About the hidden counters that have to be restored, and may be behind.
+    /// About those that have to be restored, and that an earlier run may have left behind.
     pub(super) shortfalls: Vec<String>,
-    /// The same about those that are left out.
+    /// About the others. A missing mark shows only that no run was interrupted: another client may have
+    /// created the node.
     pub(super) warnings: Vec<String>,
     /// Whether a restored counter still has its mark.
     pub(super) has_stale_mark: bool,
@@ -44,34 +45,38 @@ impl Findings {
         client: &Client,
         paths_with: impl Fn(Counter) -> Vec<&'a str>,
     ) -> Result<Self, Error> {
-        Ok(Findings {
-            shortfalls: doubts(client, &paths_with(Counter::Hidden)).await?,
-            warnings: doubts(client, &paths_with(Counter::HiddenAndLeftOut)).await?,
-            has_stale_mark: !find(client, &paths_with(Counter::Restored)).await?.is_empty(),
-        })
+        let (hidden, left_out) =
+            (paths_with(Counter::Hidden), paths_with(Counter::HiddenAndLeftOut));
+        let marked = find(client, &hidden).await?;
+        let mut shortfalls = Vec::from_iter(marked.iter().map(|path| unfinished(path)));
+        let mut warnings =
+            Vec::from_iter(find(client, &left_out).await?.into_iter().map(unfinished));
+        if let Some(path) = hidden.first().filter(|_| marked.is_empty()) {
+            let list = if are_reliable(client).await? { &mut warnings } else { &mut shortfalls };
+            list.push(unchecked(path));
+        } else if let Some(path) = left_out.first().filter(|_| warnings.is_empty()) {
+            warnings.push(unchecked(path));
+        }
+        let has_stale_mark = !find(client, &paths_with(Counter::Restored)).await?.is_empty();
+        Ok(Findings { shortfalls, warnings, has_stale_mark })
     }
 }
 
-/// Why the counters of these unreadable nodes may be behind. None is, if this is empty.
-async fn doubts(client: &Client, paths: &[&str]) -> Result<Vec<String>, Error> {
-    let Some(first) = paths.first() else { return Ok(Vec::new()) };
-    let marked = find(client, paths).await?;
-    if marked.is_empty() && !are_reliable(client).await? {
-        return Ok(vec![format!(
-            "these credentials cannot read {}, and so cannot tell whether an earlier run has restored \
-             its sequence counter; log in as its owner or as the super user",
-            escape_controls(first)
-        )]);
-    }
-    let sentence = |path| {
-        format!(
-            "an earlier run has not finished {}, as {} shows; to restore its sequence counter and its ACL, \
-             log in as its owner or as the super user",
-            escape_controls(path),
-            mark_of(path)
-        )
-    };
-    Ok(marked.into_iter().map(sentence).collect())
+fn unfinished(path: &str) -> String {
+    format!(
+        "an earlier run has not finished {}, as {} shows; to restore its sequence counter and its ACL, \
+         log in as its owner or as the super user",
+        escape_controls(path),
+        mark_of(path)
+    )
+}
+
+fn unchecked(path: &str) -> String {
+    format!(
+        "these credentials cannot read {}, and so cannot tell whether an earlier run has restored \
+         its sequence counter; log in as its owner or as the super user",
+        escape_controls(path)
+    )
 }
 
 pub(super) async fn set(client: &Client, paths: &[&str]) -> Result<(), Error> {

@@ -77,7 +77,7 @@ pub struct Plan<'a> {
     pub(super) common_acls: BTreeMap<usize, AclList>,
     /// The nodes that an interrupted `--overwrite` has left with a temporary ACL and their present value.
     unfinished: Vec<&'a str>,
-    marks: Findings,
+    pub(super) marks: Findings,
     /// `Accepted` if the plan changes existing nodes under a leader without guards. Its openings say so.
     pub(super) unguarded: Unguarded,
     /// A hash of the present state of the nodes that the plan overwrites.
@@ -314,13 +314,12 @@ impl<'a> Plan<'a> {
     pub(super) fn counters_left(&self) -> impl Iterator<Item = String> {
         let steps = self.subtree.nodes.iter().zip(&self.steps);
         let too_far = steps.filter(|(_, steps)| **steps > self.args.sequence_steps_max());
-        let too_far = too_far.map(|(node, steps)| {
+        too_far.map(|(node, steps)| {
             let path = &node.path;
             format!(
                 "the sequence counter of {path} is not restored without --max-sequence-steps {steps}"
             )
-        });
-        too_far.chain(self.marks.warnings.iter().cloned())
+        })
     }
 
     /// Returns whether the node may have children.

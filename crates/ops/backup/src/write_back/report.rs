@@ -155,6 +155,7 @@ impl<'a> Report<'a> {
         self.shortfalls()
             .into_iter()
             .chain(self.plan.counters_left().filter(|_| is_chosen))
+            .chain(self.plan.marks.warnings.iter().cloned())
             .chain(self.plan.kinds_left())
             .chain(applied.into_iter().flat_map(|applied| applied.warnings.iter().cloned()))
             .collect()
