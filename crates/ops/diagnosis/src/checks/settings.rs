@@ -210,6 +210,10 @@ pub(super) fn purge(evidence: &Evidence) -> Vec<Problem> {
         let data = config.data(evidence);
         let data = data.filter(|it| it.has_history() || matches!(it.history, History::Unknown(_)));
         let what = match data.map_or(0, |data| data.snapshots.len()) {
+            0 if data.is_some_and(|data| !data.has_history()) => format!(
+                "{INTERVAL} is off: old snapshots and logs are never deleted, and this account \
+                 cannot see their size"
+            ),
             0 => format!("{INTERVAL} is off: old snapshots and logs will never be deleted"),
             snapshots => format!(
                 "{INTERVAL} is off: old snapshots and logs are never deleted (snapshots so far: \
