@@ -9,6 +9,7 @@ use zab::disk::SnapshotOrigin;
 use zab::history::Snapshot;
 use zab::integrity::{EnsembleId, RepairReason};
 use zab::leader::{self, Item, LearnerId};
+use zab::wire::ProposedTxn;
 use zab::wire::{FromLearner, Notification};
 use zab::{Epoch, ServerState, Timeline, learner, member};
 
@@ -344,13 +345,21 @@ pub struct Restored {
     /// Transactions of the log that are not in the tree, because they are not known to be
     /// committed.
     pub undecided: Vec<TxnRecord>,
-    /// The tree as of the recorded commit, if the log goes on after that. A learner can be sent it before a
-    /// quorum has confirmed the rest.
-    pub committed_version: Option<Snapshot>,
+    /// Set if the log goes on after the recorded commit.
+    pub committed_version: Option<CommittedVersion>,
     /// What the log can replay. A standalone server needs none.
     pub timeline: Option<Timeline>,
     /// Whether the snapshot does not have its own digest, and the log has not put that right.
     pub contradicts_snapshot: bool,
+}
+
+/// What a learner can be sent in place of a tree that no quorum has confirmed, and of the files.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CommittedVersion {
+    /// The tree as of the recorded commit.
+    pub snapshot: Snapshot,
+    /// The rest of the log. A search for it in a long file could take longer than a learner waits.
+    pub later: Vec<ProposedTxn>,
 }
 
 /// What operators may want to know.

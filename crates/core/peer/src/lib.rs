@@ -36,8 +36,8 @@ pub use clickhouse::{Effects, reads_features};
 pub use disk::log_batch::LogBatch;
 pub use ensemble::{EnsembleSettings, NotKept, Reconfigure};
 pub use io::{
-    CloseReason, ConnId, Connect, Forwarded, Input, IoBatch, IoItem, Notice, Now, Output,
-    RequestBatch, Restored, StorageCommand,
+    CloseReason, CommittedVersion, ConnId, Connect, Forwarded, Input, IoBatch, IoItem, Notice, Now,
+    Output, RequestBatch, Restored, StorageCommand,
 };
 pub use output::batch_capacity::take_with_capacity;
 pub use output::fan_out::EventCursor;

@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use peer::{Restored, Snapshot};
+use peer::{CommittedVersion, Restored, Snapshot};
 use proto::{AclList, OpCode, SessionId, Txn, TxnHeader, TxnRecord, Zxid};
 use storage::snapshot::{SnapshotNode, SnapshotTail};
 use storage::{Progress, RecoverySink};
@@ -8,8 +8,13 @@ use tracing::{info, warn};
 use tree::{DataTree, Loader, Options, PreparedNode, Watches};
 use zab::Timeline;
 use zab::history::RecordHash;
+use zab::wire::ProposedTxn;
 
 use crate::Scope;
+
+/// No earlier version of the tree is kept if more of the log than this follows it. A crash leaves about
+/// half a second of writes after the recorded commit.
+const LATER_MAX_BYTES: usize = 64 << 20;
 
 /// A sink whose nodes another thread may prepare.
 pub trait TreeSink: RecoverySink + Send {
@@ -28,7 +33,9 @@ pub(crate) struct Rebuild {
     scope: Scope,
     undecided: Vec<TxnRecord>,
     /// See [`Restored::committed_version`].
-    committed_version: Option<Snapshot>,
+    committed_version: Option<CommittedVersion>,
+    /// The size of the records after that version.
+    later_bytes: usize,
     /// The last record of the logs that the snapshot holds, until the first one after it.
     last_skipped: Option<Zxid>,
     /// The digest that the snapshot states for its own zxid, unless it is in another encoding.
@@ -50,6 +57,7 @@ impl Rebuild {
             scope,
             undecided: Vec::new(),
             committed_version: None,
+            later_bytes: 0,
             last_skipped: None,
             snapshot_digest: None,
             contradicts_snapshot: false,
@@ -95,6 +103,28 @@ impl Rebuild {
         let (snapshot, bytes) = self.timeline.snapshot();
         if self.last_skipped.take().is_some_and(|last| last < snapshot && snapshot.counter() > 0) {
             self.timeline = self.timeline.restarted(snapshot, bytes);
+        }
+    }
+
+    /// Keeps a record after `committed`, and before the first one, the tree. The snapshot file serves for its
+    /// own version.
+    fn keep_after(&mut self, committed: Zxid, record: &TxnRecord, len_bytes: usize) {
+        let (snapshot, _) = self.timeline.snapshot();
+        if let Some(tree) = &self.tree
+            && snapshot < tree.last_processed()
+            && tree.last_processed() <= committed
+        {
+            let sessions = self.sessions.iter().map(|(id, timeout)| (*id, *timeout)).collect();
+            let snapshot = Snapshot { plan: tree.begin_snapshot(), sessions };
+            self.committed_version = Some(CommittedVersion { snapshot, later: Vec::new() });
+            self.later_bytes = 0;
+        }
+        self.later_bytes += len_bytes;
+        self.committed_version.take_if(|_| self.later_bytes > LATER_MAX_BYTES);
+        if let Some(version) = &mut self.committed_version {
+            let mut bytes = Vec::with_capacity(len_bytes);
+            record.encode(&mut bytes);
+            version.later.push(ProposedTxn { zxid: record.header.zxid, record: bytes.into() });
         }
     }
 
@@ -178,15 +208,13 @@ impl RecoverySink for Rebuild {
             self.undecided.push(record);
             return;
         }
+        if let Scope::KeepingVersion(committed) = self.scope
+            && record.header.zxid > committed
+        {
+            self.keep_after(committed, &record, len_bytes);
+        }
         let options = self.options;
         let tree = self.tree.get_or_insert_with(|| DataTree::new(options));
-        if let Scope::KeepingVersion(committed) = self.scope
-            && (tree.last_processed()..record.header.zxid).contains(&committed)
-            && tree.last_processed() > self.timeline.snapshot().0
-        {
-            let sessions = self.sessions.iter().map(|(id, timeout)| (*id, *timeout)).collect();
-            self.committed_version = Some(Snapshot { plan: tree.begin_snapshot(), sessions });
-        }
         match &record.txn {
             Txn::CreateSession { timeout_ms } => {
                 self.sessions.insert(record.header.client_id, *timeout_ms);

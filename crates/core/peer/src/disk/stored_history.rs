@@ -14,7 +14,7 @@ use zab::member::Recovered;
 use zab::wire::ProposedTxn;
 use zab::{CommittedTree, Timeline};
 
-use crate::{Snapshot, StorageCommand};
+use crate::{CommittedVersion, Snapshot, StorageCommand};
 
 /// The history of a member, and how much of it is durable and committed.
 #[derive(Debug)]
@@ -45,17 +45,22 @@ enum TreeState {
 }
 
 impl StoredHistory {
-    pub(crate) fn new(timeline: Timeline, recovered: Recovered, version: Option<Snapshot>) -> Self {
+    pub(crate) fn new(
+        timeline: Timeline,
+        recovered: Recovered,
+        version: Option<CommittedVersion>,
+    ) -> Self {
         let committed = timeline.snapshot().0.max(recovered.position.committed);
+        let (tree, recent) = match version.filter(|it| it.snapshot.plan.zxid <= committed) {
+            _ if timeline.last() == committed => (TreeState::Committed, Vec::new()),
+            Some(version) => (TreeState::Loaded(Some(Box::new(version.snapshot))), version.later),
+            None => (TreeState::Loaded(None), Vec::new()),
+        };
         StoredHistory {
             committed,
-            tree: if timeline.last() == committed {
-                TreeState::Committed
-            } else {
-                TreeState::Loaded(version.filter(|it| it.plan.zxid <= committed).map(Box::new))
-            },
-            recent: VecDeque::new(),
-            recent_bytes: 0,
+            tree,
+            recent_bytes: recent.iter().map(|txn| txn.record.len() as u64).sum(),
+            recent: recent.into(),
             durable: timeline.last(),
             timeline,
             staged: None,
@@ -78,7 +83,8 @@ impl StoredHistory {
 
     /// The tree ends at `zxid`.
     pub(crate) fn applied(&mut self, zxid: Zxid) {
-        let upto = zxid.min(self.durable);
+        let offered = self.committed_version().map_or(zxid, |version| version.plan.zxid);
+        let upto = offered.min(self.durable);
         let limits = self.timeline.replay_limits();
         while (self.recent.len() as u64 > limits.always || self.recent_bytes > limits.kept_bytes)
             && let Some(txn) = self.recent.pop_front_if(|txn| txn.zxid <= upto)
@@ -119,11 +125,6 @@ impl StoredHistory {
             TreeState::Loaded(version) => version.as_deref(),
             TreeState::Committed | TreeState::Wrong => None,
         }
-    }
-
-    /// Whether a learner can be served without any file. The entries after an earlier version are in the log.
-    pub(crate) fn needs_no_files(&self) -> bool {
-        self.tree == TreeState::Committed && self.timeline.has_tree()
     }
 
     pub(crate) fn commit(&mut self, upto: Zxid) {

@@ -94,7 +94,7 @@ impl Peer {
     /// Makes the learner start again, if it can then be served without the files.
     pub(super) fn files_hang(&mut self, learner: LearnerId, from: Zxid) {
         let history = &mut self.ensemble_mut().history;
-        if history.needs_no_files() {
+        if history.timeline().has_tree() {
             history.files_hang(from);
             self.close_learner(learner, Closed::FilesHang);
         }

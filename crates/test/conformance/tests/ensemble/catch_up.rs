@@ -207,10 +207,16 @@ fn a_tree_that_is_much_smaller_than_the_log_is_sent_in_its_place() {
             away.ensemble.stop(leader).unwrap();
             away.ensemble.start(leader).unwrap();
         } else if past == "crashed" {
+            let logs = away.logs();
             away.ensemble.pause(other).unwrap();
             client.set_data("/n1", b"undecided", -1).unwrap_err();
             [leader, other].into_iter().for_each(|id| away.ensemble.kill(id));
+            let looked = away.ensemble.output(leader).matches("LOOKING").count();
             away.ensemble.start(leader).unwrap();
+            let has_loaded =
+                |all: &Ensemble| all.output(leader).matches("LOOKING").count() > looked;
+            away.ensemble.wait_until("the leader has read its files", has_loaded).unwrap();
+            logs.iter().for_each(remove);
         }
         away.ensemble.start(LATE).unwrap();
         away.check_tree();
