@@ -11,7 +11,8 @@
 //!
 //! Invariant: only starting, stopping and [`ElectionPort::forward`] block the caller.
 //!
-//! Invariant: after `stop` returns, nothing is emitted, sent or accepted.
+//! Invariant: after `stop` returns, nothing is sent, received or accepted. Only the writer to a learner can
+//! still run, and finish a report of its progress; learner ids are never reused.
 
 mod accept;
 mod backpressure;

@@ -7,6 +7,15 @@ use tracing::error;
 /// Only the pages that a thread touches cost memory.
 const STACK_BYTES: usize = 1 << 20;
 
+/// Starts a thread that belongs to no group.
+pub(super) fn spawn(
+    name: &str,
+    work: impl FnOnce() + Send + 'static,
+) -> io::Result<JoinHandle<()>> {
+    // Some are named after a host, and `Builder` panics at a NUL.
+    Builder::new().name(name.replace('\0', "")).stack_size(STACK_BYTES).spawn(work)
+}
+
 /// The threads of one port or link.
 #[derive(Debug, Default)]
 pub(super) struct ThreadGroup(Mutex<Vec<JoinHandle<()>>>);
@@ -18,9 +27,7 @@ impl ThreadGroup {
         name: String,
         work: impl FnOnce() + Send + 'static,
     ) -> io::Result<()> {
-        // Some are named after a host, and `Builder` panics at a NUL.
-        let name = name.replace('\0', "");
-        let thread = Builder::new().name(name).stack_size(STACK_BYTES).spawn(work)?;
+        let thread = spawn(&name, work)?;
         let mut threads = self.lock();
         threads.retain(|thread| !thread.is_finished());
         threads.push(thread);

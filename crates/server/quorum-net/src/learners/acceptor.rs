@@ -18,6 +18,7 @@ use crate::handshake_slots::HandshakeSlot;
 use crate::inbound::{Inbound, packet_max_bytes};
 use crate::sasl::SaslHandshake;
 use crate::stream::{HandshakeLimit, Stream};
+use crate::thread_group;
 
 /// The last learner id, shared by all ports so that none is reused.
 static LAST_LEARNER: AtomicU64 = AtomicU64::new(0);
@@ -67,8 +68,9 @@ fn handshake(
     context.add(&learner)?;
     context.emit(LearnerEvent::Connected(id, from));
     let (writer, written) = (context.clone(), learner.clone());
+    // It reads files, so `stop` does not wait for it: the next election would wait for the disk.
     let spawned =
-        context.threads.spawn(format!("to learner {}", id.0), move || write(&writer, &written));
+        thread_group::spawn(&format!("to learner {}", id.0), move || write(&writer, &written));
     if let Err(error) = spawned {
         learner.close(format!("cannot start its writer thread ({error})"));
     }

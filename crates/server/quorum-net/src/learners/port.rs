@@ -75,7 +75,7 @@ impl LearnerPort {
         }
     }
 
-    /// Closes everything and waits for the threads.
+    /// Closes everything. It does not wait for a read of the history.
     pub fn stop(&self) {
         self.context.stop();
     }

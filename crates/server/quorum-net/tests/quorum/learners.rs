@@ -3,7 +3,7 @@
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::sync::mpsc::Receiver;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Barrier, OnceLock};
 
 use proto::{OpCode, ServerId, SessionId, TxnHeader, Zxid};
 use quorum_net::{
@@ -281,6 +281,51 @@ fn both_sides_notice_when_the_other_is_gone() {
     wait_for(&from_leader, |event| matches!(event, LeaderEvent::Disconnected(_)).then_some(()));
     leader.stop();
     assert!(TcpStream::connect((endpoint.host.as_str(), endpoint.port)).is_err());
+}
+
+/// Its log hangs between two waits at the barrier.
+struct Hanging(Barrier);
+
+impl HistorySource for Hanging {
+    fn entries(
+        &self,
+        _: LearnerId,
+        _: Zxid,
+        _: &[Zxid],
+        _: &mut dyn FnMut(Zxid, &[u8]) -> io::Result<()>,
+    ) -> Result<(), String> {
+        self.0.wait();
+        self.0.wait();
+        Ok(())
+    }
+
+    fn tree(&self, _: &zab::history::Snapshot, _: &mut dyn Write) -> Result<(), String> {
+        Err("there is none".to_owned())
+    }
+
+    fn snapshot(&self, _: LearnerId, _: Zxid, _: &mut dyn Write) -> Result<(), String> {
+        Err("there is none".to_owned())
+    }
+}
+
+#[test]
+fn a_leader_stops_while_its_log_hangs() {
+    let (endpoint, history) = (endpoint(), Arc::new(Hanging(Barrier::new(2))));
+    let (callback, from_learners) = events();
+    let settings = LearnerPortSettings::new(vec![endpoint.clone()]);
+    let leader = LearnerPort::start(settings, history.clone(), callback).unwrap();
+    let socket = connect(&endpoint);
+    let entries = Item::Entries { after: Zxid::ZERO, ends: vec![Zxid::new(1, 1)], recent: vec![] };
+    leader.send(connected(&from_learners), vec![entries]);
+    history.0.wait();
+    let (told, stopped) = events::<()>();
+    std::thread::spawn(move || {
+        leader.stop();
+        told(());
+    });
+    assert_eq!(stopped.recv_timeout(TIMEOUT), Ok(()));
+    expect_end(&socket);
+    history.0.wait();
 }
 
 #[test]
