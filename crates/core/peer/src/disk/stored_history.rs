@@ -75,6 +75,10 @@ impl StoredHistory {
             .expect("a record was made or decoded before it is logged");
         let timeline = self.staged.as_mut().unwrap_or(&mut self.timeline);
         timeline.append(txn.zxid, txn.record.len() as u64, RecordHash::of(&header));
+        if let TreeState::Loaded(version) = &mut self.tree {
+            // All that follows the version stays in memory, and a leader may send a long log.
+            *version = None;
+        }
         if self.staged.is_none() {
             self.recent.push_back(txn.clone());
             self.recent_bytes += txn.record.len() as u64;
