@@ -126,8 +126,8 @@ impl Client {
         self.request_at(path, |path| Request::GetAllChildrenNumber { path }, |r| Ok(r.i32()?))
     }
 
-    /// This session's ephemerals under a path prefix. The chroot applies to neither the prefix nor
-    /// the results.
+    /// This session's ephemerals under a path prefix, in any order. The chroot applies to neither the
+    /// prefix nor the results.
     pub fn ephemerals(&self, prefix: &str) -> Pending<Vec<String>> {
         if let Err(error) = crate::path::check(prefix) {
             return Pending::rejected(error);

@@ -467,18 +467,18 @@ fn has_failed(txn: &Txn) -> bool {
     }
 }
 
-/// Children may come in any order: that of a tree which was read from a snapshot is another one.
+/// Children and ephemerals may come in any order: that of a tree which was read from a snapshot is another one.
 fn is_same(call: Option<&Call>, wanted: &[u8], frame: &[u8]) -> bool {
-    let has_children =
-        call.is_some_and(|call| matches!(call.op, OpCode::GetChildren | OpCode::GetChildren2));
+    use OpCode::{GetChildren, GetChildren2, GetEphemerals};
+    let is_list =
+        call.is_some_and(|it| matches!(it.op, GetChildren | GetChildren2 | GetEphemerals));
     let sorted = |frame: &[u8]| {
         let mut reader = proto::jute::Reader::new(&frame[ReplyHeader::LEN..]);
         let mut names = reader.vector(|r| r.string().map(|name| name.map(Cow::into_owned))).ok()?;
         names.iter_mut().for_each(|names| names.sort_unstable());
         Some((names, reader.remaining().to_vec()))
     };
-    wanted == frame
-        || (has_children && wanted[..16] == frame[..16] && sorted(wanted) == sorted(frame))
+    wanted == frame || (is_list && wanted[..16] == frame[..16] && sorted(wanted) == sorted(frame))
 }
 
 fn show(frame: &[u8]) -> String {

@@ -431,18 +431,16 @@ impl<'a> Read<'a> {
             Some(prefix) if !matches!(java_trim(prefix), "" | "/") => prefix,
             _ => "",
         };
-        // The tree is locked meanwhile, so the paths share one allocation.
-        let (mut text, mut paths) = (String::new(), Vec::new());
+        // Writes wait meanwhile, so the paths are not sorted. Java's are not either.
+        let (start, mut count) = (out.len(), 0);
+        out.put_count(None);
         self.tree.each_ephemeral(self.client.session, |path, _| {
             if path.starts_with(prefix) {
-                paths.push(text.len()..text.len() + path.len());
-                text.push_str(path);
+                out.put_string(Some(path));
+                count += 1;
             }
         });
-        // Every server gives the same answer.
-        paths.sort_by_key(|path| &text.as_bytes()[path.clone()]);
-        out.put_count(Some(paths.len()));
-        paths.into_iter().for_each(|path| out.put_string(Some(&text[path])));
+        out[start..start + 4].copy_from_slice(&i32::to_be_bytes(count));
     }
 
     fn who_am_i(&self, out: &mut Vec<u8>) {

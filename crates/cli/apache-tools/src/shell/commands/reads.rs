@@ -118,7 +118,8 @@ pub(super) async fn all_children_number(cx: &Context<'_>, args: &Arguments) -> O
 
 pub(super) async fn ephemerals(cx: &Context<'_>, args: &Arguments) -> Outcome {
     let prefix = args.words.get(1).map_or("/", String::as_str);
-    let paths = cx.client.ephemerals(prefix).await?;
+    let mut paths = cx.client.ephemerals(prefix).await?;
+    paths.sort_unstable();
     cx.console.line(format!("[{}]", paths.join(", ")));
     cx.console.json(|| json!({ "ephemerals": paths }));
     Ok(())
