@@ -362,6 +362,12 @@ pub struct CommittedVersion {
     pub later: Vec<ProposedTxn>,
 }
 
+impl CommittedVersion {
+    /// The version is dropped once more of the log than this follows it, because all of that stays in
+    /// memory. A crash leaves about half a second of writes after the recorded commit.
+    pub const LATER_MAX_BYTES: usize = 64 << 20;
+}
+
 /// What operators may want to know.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {

@@ -12,10 +12,6 @@ use zab::wire::ProposedTxn;
 
 use crate::Scope;
 
-/// No earlier version of the tree is kept if more of the log than this follows it. A crash leaves about
-/// half a second of writes after the recorded commit.
-const LATER_MAX_BYTES: usize = 64 << 20;
-
 /// A sink whose nodes another thread may prepare.
 pub trait TreeSink: RecoverySink + Send {
     /// In place of [`RecoverySink::node`].
@@ -106,8 +102,9 @@ impl Rebuild {
         }
     }
 
-    /// Keeps a record after `committed`, and before the first one, the tree. The snapshot file serves for its
-    /// own version.
+    /// Adds a record that follows `committed` to the committed version. The first such record is not yet
+    /// applied, so the version is taken from the tree then. None is needed if the tree still equals the
+    /// snapshot file, which a learner can be sent.
     fn keep_after(&mut self, committed: Zxid, record: &TxnRecord, len_bytes: usize) {
         let (snapshot, _) = self.timeline.snapshot();
         if let Some(tree) = &self.tree
@@ -120,7 +117,7 @@ impl Rebuild {
             self.later_bytes = 0;
         }
         self.later_bytes += len_bytes;
-        self.committed_version.take_if(|_| self.later_bytes > LATER_MAX_BYTES);
+        self.committed_version.take_if(|_| self.later_bytes > CommittedVersion::LATER_MAX_BYTES);
         if let Some(version) = &mut self.committed_version {
             let mut bytes = Vec::with_capacity(len_bytes);
             record.encode(&mut bytes);

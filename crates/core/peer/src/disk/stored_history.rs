@@ -75,13 +75,15 @@ impl StoredHistory {
             .expect("a record was made or decoded before it is logged");
         let timeline = self.staged.as_mut().unwrap_or(&mut self.timeline);
         timeline.append(txn.zxid, txn.record.len() as u64, RecordHash::of(&header));
-        if let TreeState::Loaded(version) = &mut self.tree {
-            // All that follows the version stays in memory, and a leader may send a long log.
-            *version = None;
-        }
         if self.staged.is_none() {
             self.recent.push_back(txn.clone());
             self.recent_bytes += txn.record.len() as u64;
+        }
+        // While the committed version is kept, `applied` releases no entry after it.
+        if let TreeState::Loaded(version) = &mut self.tree
+            && self.recent_bytes > CommittedVersion::LATER_MAX_BYTES as u64
+        {
+            *version = None;
         }
     }
 
@@ -274,5 +276,43 @@ impl StoredHistory {
         let is_wanted = |txn: &&ProposedTxn| after < txn.zxid && txn.zxid <= upto;
         let recent: Vec<_> = self.recent.iter().filter(is_wanted).cloned().collect();
         (!ends.is_empty() || !recent.is_empty()).then_some(Item::Entries { after, ends, recent })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::{EphemeralRules, OpCode, SessionId, Txn, TxnRecord};
+    use tree::{DataTree, Options};
+    use zab::ReplayLimits;
+
+    use super::*;
+
+    /// An entry of `bytes` bytes. Only its header is read.
+    fn entry(zxid: Zxid, bytes: usize) -> ProposedTxn {
+        let op = OpCode::CloseSession.code();
+        let header = TxnHeader { client_id: SessionId(1), cxid: 0, zxid, time_ms: 0, op };
+        let mut record = Vec::new();
+        TxnRecord { header, txn: Txn::CloseSession { paths: None }, digest: None, writer: None }
+            .encode(&mut record);
+        record.resize(bytes, 0);
+        ProposedTxn { zxid, record: record.into() }
+    }
+
+    #[test]
+    fn the_committed_version_is_kept_until_too_much_follows_it() {
+        let ephemeral = EphemeralRules::default();
+        let tree = DataTree::new(Options { hash_seed: 0, digest: false, ephemeral });
+        let snapshot = Snapshot { plan: tree.begin_snapshot(), sessions: Vec::new() };
+        let undecided = entry(Zxid::new(1, 1), 100);
+        let mut timeline = Timeline::new(Zxid::ZERO, 0, ReplayLimits::default());
+        let header = TxnHeader::decode(&mut Reader::new(&undecided.record)).unwrap();
+        timeline.append(undecided.zxid, 100, RecordHash::of(&header));
+        let version = CommittedVersion { snapshot, later: vec![undecided] };
+        let mut history = StoredHistory::new(timeline, Recovered::default(), Some(version));
+
+        history.append(&entry(Zxid::new(1, 2), CommittedVersion::LATER_MAX_BYTES - 100));
+        assert!(history.committed_version().is_some());
+        history.append(&entry(Zxid::new(1, 3), 100));
+        assert!(history.committed_version().is_none());
     }
 }
