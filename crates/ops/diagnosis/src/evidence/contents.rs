@@ -1,11 +1,12 @@
 //! Summarizes a recovered tree for the checks.
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 
 use proto::path::QUOTA;
 use proto::{EphemeralType, SessionId, Zxid};
 use tree::quota::{LIMITS_NAME, StatsTrack, stats_path};
-use tree::{DataTree, DigestMismatch, SnapshotCursor, SnapshotNode};
+use tree::{DataTree, DigestMismatch, SnapshotNode};
 
 use super::Protection;
 use super::history::QuotaDrift;
@@ -14,7 +15,6 @@ use super::history::QuotaDrift;
 const EXAMPLES_MAX: usize = 20;
 /// Smaller nodes and child lists are not recorded.
 const LARGE_BYTES: usize = 256 << 10;
-const NODES_AT_ONCE: usize = 1 << 20;
 
 /// What the checks need to know about a tree. No node data is kept.
 #[derive(Debug, Default)]
@@ -71,10 +71,10 @@ impl Contents {
         let dead = tree.sessions_with_ephemerals().filter(|session| !sessions.contains(session));
         contents.orphans = dead.flat_map(|session| tree.ephemerals(session)).collect();
         // A snapshot is the way to walk through a tree.
-        let plan = tree.begin_snapshot();
-        let mut cursor = SnapshotCursor::default();
-        let mut look = |node: SnapshotNode<'_>| contents.look(&tree, &node);
-        while !tree.walk_snapshot(&plan, &mut cursor, NODES_AT_ONCE, &mut look) {}
+        let Ok(()) = tree.walk_whole_snapshot::<Infallible>(&tree.begin_snapshot(), |node| {
+            contents.look(&tree, &node);
+            Ok(())
+        });
         contents.large_nodes.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
         contents.large_nodes.truncate(EXAMPLES_MAX);
         contents.long_lists.sort_by(|a, b| b.2.cmp(&a.2).then_with(|| a.0.cmp(&b.0)));
