@@ -2,7 +2,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use testkit::process::Readiness;
 
 use super::load::{Target, generator};
 use super::{Plan, Side, median};
@@ -13,7 +12,7 @@ const IDLE: Duration = Duration::from_secs(3);
 /// A server with an empty tree.
 #[derive(Debug, Clone)]
 pub struct Idle {
-    /// From the start of the process to the first answered handshake, ms.
+    /// From the start of the process until `srvr` shows that it serves, ms.
     pub start_ms: f64,
     /// Resident memory after three seconds without clients, bytes.
     pub rss_bytes: u64,
@@ -39,7 +38,7 @@ pub fn idle(side: &Side, plan: Plan) -> Result<Idle> {
     let mut starts_ms = Vec::new();
     let mut rss_bytes = Vec::new();
     for _ in 0..plan.starts {
-        let server = side.options.clone().readiness(Readiness::Session).start(side.kind)?;
+        let server = side.options.start(side.kind)?;
         starts_ms.push(server.start_took().as_secs_f64() * 1000.0);
         thread::sleep(IDLE);
         rss_bytes.push(server.usage()?.rss_bytes as f64);
