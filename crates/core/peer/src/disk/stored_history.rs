@@ -309,10 +309,23 @@ mod tests {
         timeline.append(undecided.zxid, 100, RecordHash::of(&header));
         let version = CommittedVersion { snapshot, later: vec![undecided] };
         let mut history = StoredHistory::new(timeline, Recovered::default(), Some(version));
+        history.snapshot_unreadable(Zxid::ZERO);
+        let follow = |history: &mut StoredHistory, zxid, bytes| {
+            history.append(&entry(zxid, bytes));
+            history.note_durable(Durable::Log { upto: zxid });
+            history.applied(zxid);
+            history.offer_tree(Some(CommittedTree { zxid, bytes: 0 }));
+            history.timeline().tree_in_place_of_files().map(|offered| offered.zxid)
+        };
 
-        history.append(&entry(Zxid::new(1, 2), CommittedVersion::LATER_MAX_BYTES - 100));
-        assert!(history.committed_version().is_some());
-        history.append(&entry(Zxid::new(1, 3), 100));
-        assert!(history.committed_version().is_none());
+        let second = Zxid::new(1, 2);
+        let offered = follow(&mut history, second, CommittedVersion::LATER_MAX_BYTES - 100);
+        assert_eq!(offered, Some(Zxid::ZERO));
+        let Some(Item::Entries { ends, recent, .. }) = history.entries(Zxid::ZERO, second) else {
+            panic!("the entries after the version are missing");
+        };
+        assert_eq!((ends.len(), recent.len()), (0, 2), "no file is read");
+
+        assert_eq!(follow(&mut history, Zxid::new(1, 3), 100), None);
     }
 }
