@@ -149,13 +149,13 @@ fn put_memory(out: &mut String, results: &Results) -> std::fmt::Result {
         writeln!(out, "| {what} | {a:.1} {unit} | {b:.1} {unit} | {} |", ratio(b, a))
     };
     let mib = |bytes: u64| bytes as f64 / 1_048_576.0;
-    row("start to first reply, empty", idle_a.start_ms, idle_b.start_ms, "ms")?;
+    row("start until it serves, empty", idle_a.start_ms, idle_b.start_ms, "ms")?;
     row("resident, idle", mib(idle_a.rss_bytes), mib(idle_b.rss_bytes), "MiB")?;
     let nodes = format!("{} nodes of 100 B", big_a.nodes);
     row(&format!("{nodes}: created in"), big_a.create_seconds, big_b.create_seconds, "s")?;
     let (a, b) = (mib(big_a.created_rss_bytes), mib(big_b.created_rss_bytes));
     row(&format!("{nodes}: resident then"), a, b, "MiB")?;
-    row(&format!("{nodes}: start to first reply"), big_a.start_seconds, big_b.start_seconds, "s")?;
+    row(&format!("{nodes}: start until it serves"), big_a.start_seconds, big_b.start_seconds, "s")?;
     let (a, b) = (mib(big_a.loaded_rss_bytes), mib(big_b.loaded_rss_bytes));
     row(&format!("{nodes}: resident after start"), a, b, "MiB")
 }

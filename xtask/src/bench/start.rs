@@ -27,7 +27,7 @@ pub struct Big {
     pub create_seconds: f64,
     /// Resident memory afterwards, bytes.
     pub created_rss_bytes: u64,
-    /// From the start of the process on these files to the first answer, seconds.
+    /// From the start of the process on these files until it serves, seconds.
     pub start_seconds: f64,
     /// Resident memory then, bytes.
     pub loaded_rss_bytes: u64,
@@ -44,7 +44,7 @@ pub fn idle(side: &Side, plan: Plan) -> Result<Idle> {
         rss_bytes.push(server.usage()?.rss_bytes as f64);
     }
     let idle = Idle { start_ms: median(starts_ms), rss_bytes: median(rss_bytes) as u64 };
-    eprintln!("{}: first reply after {:.1} ms", side.name, idle.start_ms);
+    eprintln!("{}: serves after {:.1} ms", side.name, idle.start_ms);
     Ok(idle)
 }
 

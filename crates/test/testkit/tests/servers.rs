@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use testkit::client::{Client, Hello};
 use testkit::java::{ServerKind, ServerOptions, skip};
-use testkit::process::{Error, Readiness, ServerProcess};
+use testkit::process::{Error, ServerProcess};
 
 #[test]
 fn the_java_server_starts_dies_and_comes_back() {
@@ -16,7 +17,7 @@ fn oxkeeper_starts_dies_and_comes_back() {
 }
 
 fn start_die_and_come_back(test: &str, kind: ServerKind) {
-    let options = ServerOptions::new().config("tickTime", 700).readiness(Readiness::Session);
+    let options = ServerOptions::new().config("tickTime", 700);
     let mut server = match options.start(kind) {
         Ok(server) => server,
         Err(why @ Error::PeerMissing { .. }) => return skip(test, &why),
@@ -25,17 +26,22 @@ fn start_die_and_come_back(test: &str, kind: ServerKind) {
     let addr = server.client_addr();
     assert!(server.four_letter_word("conf").unwrap().contains("tickTime=700"));
     assert!(server.usage().unwrap().rss_bytes > 1 << 20);
-    // The session that proved readiness was opened and closed.
+    open_and_close_session(&server);
     assert_eq!(zxid(&server), 2);
 
     server.kill();
     assert!(!server.is_running());
     server.start_again().unwrap();
     assert_eq!(server.client_addr(), addr);
+    open_and_close_session(&server);
     assert_eq!(zxid(&server), 4);
 
     server.terminate(Duration::from_secs(10)).unwrap().expect("it stops when asked");
     assert!(server.four_letter_word("srvr").is_err());
+}
+
+fn open_and_close_session(server: &ServerProcess) {
+    Client::connect(server.client_addr(), &Hello::default()).unwrap().close_session().unwrap();
 }
 
 fn zxid(server: &ServerProcess) -> u64 {
