@@ -1,7 +1,7 @@
 //! Finds all descendants of a process, in whatever group or session. Only Linux can: there an
 //! orphan goes to its nearest ancestor that is a subreaper, and `/proc` names every parent.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fs;
 
 use nix::sys::signal::{Signal, kill};
@@ -48,20 +48,32 @@ pub(super) fn list(except: &[Pid]) -> Vec<Process> {
     found
 }
 
-/// Kills the children of this process but `except`, and returns whether there were any. Unlike
-/// [`list`] it is quick enough for a process that keeps forking and exiting.
+/// Kills the children of this process but `except`, and returns whether there were any.
+///
+/// A process that keeps forking and exiting can be gone before its signal is sent, and its successor is
+/// then a child too. So this looks again at once, until no new child can be signalled. [`list`] is too
+/// slow for that.
 pub(super) fn kill_children(except: &[Pid]) -> bool {
-    let threads = fs::read_dir("/proc/self/task").ok().filter(|_| is_proc_ours());
-    let mut has_found = false;
-    for thread in threads.into_iter().flatten().flatten() {
-        let children = fs::read_to_string(thread.path().join("children")).unwrap_or_default();
-        // The newest comes last.
-        for child in children.rsplit(' ').filter_map(pid).filter(|id| !except.contains(id)) {
-            let _ = kill(child, Signal::SIGKILL);
-            has_found = true;
+    let mut seen = HashSet::new();
+    loop {
+        let mut has_signalled = false;
+        // The newest comes last, and a long list of zombies may precede it.
+        for child in children().rsplit(' ').filter_map(pid) {
+            if !except.contains(&child) && seen.insert(child) {
+                has_signalled |= kill(child, Signal::SIGKILL).is_ok();
+            }
+        }
+        if !has_signalled {
+            return !seen.is_empty();
         }
     }
-    has_found
+}
+
+/// The ids of this process's children, each followed by a space.
+fn children() -> String {
+    let threads = fs::read_dir("/proc/self/task").ok().filter(|_| is_proc_ours());
+    let threads = threads.into_iter().flatten().flatten();
+    threads.filter_map(|thread| fs::read_to_string(thread.path().join("children")).ok()).collect()
 }
 
 /// Whether `/proc` is of this pid namespace. The ids in another one would name other processes.

@@ -335,6 +335,8 @@ impl Child {
     }
 
     fn kill_and_wait(&self) -> Exit {
+        // Kill before reaping: processes that keep forking can leave orphans faster than they are reaped.
+        descendants::kill_children(&self.strangers);
         let deadline = Instant::now() + KILL_WAIT;
         // One listing can miss a process whose parent exits meanwhile.
         let mut was_empty = false;
