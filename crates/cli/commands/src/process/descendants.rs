@@ -5,9 +5,13 @@ use std::collections::{HashMap, HashSet};
 use std::fs;
 
 use nix::sys::signal::{Signal, kill};
+use nix::sys::wait::{WaitPidFlag, waitpid};
 use nix::unistd::{Pid, getpid};
 use procfs_core::FromRead as _;
 use procfs_core::process::Stat;
+
+/// How often [`kill_children`] looks in one call. Its callers have other processes to kill and a deadline.
+const LOOKS_MAX: usize = 32;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Process {
@@ -51,21 +55,29 @@ pub(super) fn list(except: &[Pid]) -> Vec<Process> {
 /// Kills the children of this process but `except`, and returns whether there were any.
 ///
 /// A process that keeps forking and exiting can be gone before its signal is sent, and its successor is
-/// then a child too. So this looks again at once, until no new child can be signalled. [`list`] is too
-/// slow for that.
+/// then a child too. So this looks again at once while it finds new children. [`list`] is too slow for that.
 pub(super) fn kill_children(except: &[Pid]) -> bool {
     let mut seen = HashSet::new();
-    loop {
-        let mut has_signalled = false;
-        // The newest comes last, and a long list of zombies may precede it.
+    for _ in 0..LOOKS_MAX {
+        let seen_before = seen.len();
+        // Newest first: it is the likeliest to be alive, and thousands of zombies may precede it.
         for child in children().rsplit(' ').filter_map(pid) {
             if !except.contains(&child) && seen.insert(child) {
-                has_signalled |= kill(child, Signal::SIGKILL).is_ok();
+                let _ = kill(child, Signal::SIGKILL);
             }
         }
-        if !has_signalled {
-            return !seen.is_empty();
+        if seen.len() == seen_before {
+            break;
         }
+    }
+    !seen.is_empty()
+}
+
+/// Reaps those of the present children that have exited. A loop until none is left might not end, because
+/// processes that keep forking can leave orphans faster than a busy machine lets this one reap them.
+pub(super) fn reap_children() {
+    for child in children().split(' ').filter_map(pid) {
+        let _ = waitpid(child, Some(WaitPidFlag::WNOHANG));
     }
 }
 

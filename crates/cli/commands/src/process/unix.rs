@@ -335,17 +335,17 @@ impl Child {
     }
 
     fn kill_and_wait(&self) -> Exit {
-        // Kill before reaping: processes that keep forking can leave orphans faster than they are reaped.
-        descendants::kill_children(&self.strangers);
         let deadline = Instant::now() + KILL_WAIT;
         // One listing can miss a process whose parent exits meanwhile.
         let mut was_empty = false;
         loop {
-            reap_orphans();
+            // A round that began in time is followed by one that sees its result, however long it took.
+            let is_last_round = Instant::now() >= deadline;
+            descendants::reap_children();
             let has_children = descendants::kill_children(&self.strangers);
             let left = self.kill();
             let is_empty = left.count == 0 && !has_children;
-            if is_empty && was_empty || !is_empty && Instant::now() >= deadline {
+            if is_empty && was_empty || !is_empty && is_last_round {
                 return Exit { survivors: (!is_empty).then_some(left), ..Exit::default() };
             }
             was_empty = is_empty;
