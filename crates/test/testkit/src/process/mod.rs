@@ -263,7 +263,7 @@ impl ServerProcess {
         self.child.as_mut().is_some_and(|child| matches!(child.try_wait(), Ok(None)))
     }
 
-    /// Time from the last start of the process to its first answer.
+    /// Time from the last start of the process until it served.
     pub fn start_took(&self) -> Duration {
         self.start_took
     }
