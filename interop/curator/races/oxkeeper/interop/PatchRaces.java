@@ -28,6 +28,9 @@ public final class PatchRaces {
         File folder = new File(args[0]);
         Method getTestable = OrderedExpiry.class.getMethod("getTestable", ZooKeeper.class);
         replaceCalls("recipes.locks.TestInterProcessMutexBase", folder, getTestable);
+        replaceCalls("recipes.locks.TestInterProcessMutex", folder, getTestable);
+        Method setData = LoadedCache.class.getMethod("setData", CuratorFramework.class);
+        replaceCalls("recipes.cache.TestCuratorCache", folder, setData);
         Method start = ConnectedStart.class.getMethod("start", CuratorFramework.class);
         replaceCalls("recipes.shared.TestSharedCount", folder, start);
         // The listening clients of testMultiClients start in this anonymous class.

@@ -6,8 +6,13 @@ package org.apache.zookeeper;
  * <p>ZooKeeper's {@code injectSessionExpiration} first notifies the watchers and then stops the thread that
  * reads replies. A watch that this thread registers in between never fires. In {@code testKilledSession}
  * the lock's waiter then waits forever.
+ *
+ * <p>It also returns before the watchers have run. {@code testPersistentLock} then spends both attempts of its
+ * next request on the expired session, because Curator opens a new one in its watcher.
  */
 public final class OrderedExpiry extends ZooKeeperTestable {
+    private static final long DELIVERY_MS = 60_000;
+
     private final ClientCnxn connection;
 
     private OrderedExpiry(ClientCnxn connection) {
@@ -24,5 +29,11 @@ public final class OrderedExpiry extends ZooKeeperTestable {
         // The thread that reads replies sees this state, stops, and then sends Expired to all watchers.
         connection.state = ZooKeeper.States.CLOSED;
         connection.sendThread.getClientCnxnSocket().onClosing();
+        try {
+            // This thread ends after it has delivered Expired.
+            connection.eventThread.join(DELIVERY_MS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 }
