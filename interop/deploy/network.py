@@ -1,5 +1,6 @@
 """A bridge with a name server, in the test's own network namespace."""
 
+import ipaddress
 import itertools
 import math
 import socket
@@ -9,7 +10,9 @@ import threading
 import time
 from collections.abc import Callable
 
-GATEWAY = "10.77.0.1"
+# Each start of a pod takes a new address, and the long run has more than 254 of them.
+SUBNET = ipaddress.IPv4Network("10.77.0.0/16")
+GATEWAY = str(SUBNET[1])
 TIMEOUT = 120
 
 
@@ -38,7 +41,7 @@ class Network:
         assert [name for _, name in socket.if_nameindex() if name.startswith("e")] == [], "start it with run.sh"
         run("mount", "-t", "tmpfs", "tmpfs", "/run")
         commands = ["link set lo up", "link add bridge0 address 02:00:00:00:01:01 type bridge"]
-        commands += [f"addr add {GATEWAY}/24 dev bridge0", "link set bridge0 up"]
+        commands += [f"addr add {GATEWAY}/{SUBNET.prefixlen} dev bridge0", "link set bridge0 up"]
         run("ip", "-batch", "-", text="\n".join(commands))
         # The seconds until a change of a name can be seen, and the names that do not resolve at all.
         self.lag = 0.0
@@ -54,11 +57,12 @@ class Network:
     def attach(self, name: str) -> tuple[str, str]:
         """A new network namespace, and its address."""
         number = next(self._numbers)
-        namespace, address = f"host{number}", self.reserved.pop(name, f"10.77.0.{number}")
-        mac = f"02:00:00:00:00:{int(address.split('.')[3]):02x}"
+        namespace, address = f"host{number}", self.reserved.pop(name, str(SUBNET[number]))
+        mac = "02:00:" + socket.inet_aton(address).hex(":")
         outside = [f"netns add {namespace}", f"link add {namespace} type veth peer name eth0 netns {namespace}"]
         run("ip", "-batch", "-", text="\n".join([*outside, f"link set {namespace} master bridge0 up"]))
-        inside = ["link set lo up", f"link set eth0 address {mac} up", f"addr add {address}/24 dev eth0"]
+        inside = ["link set lo up", f"link set eth0 address {mac} up"]
+        inside += [f"addr add {address}/{SUBNET.prefixlen} dev eth0"]
         run("ip", "-netns", namespace, "-batch", "-", text="\n".join(inside))
         return namespace, address
 
