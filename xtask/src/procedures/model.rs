@@ -28,6 +28,8 @@ struct Disk {
     ensemble: Option<u32>,
     /// It is empty, and has met a voter with data since it last served. It remembers that.
     has_met_data: bool,
+    /// It was empty when it was started standalone, and has served with no other server since.
+    has_only_run_standalone: bool,
     /// `oxkeeper restore` has filled it, and it has not served since.
     is_restored: bool,
     /// It is restored, and has stayed out of another ensemble. It remembers that too.
@@ -127,7 +129,10 @@ impl Model {
         let server = self.servers.get_mut(&id).expect("steps name known servers");
         match action {
             Action::Start => server.voters = self.voters.clone(),
-            Action::Standalone => server.voters = vec![id],
+            Action::Standalone => {
+                server.voters = vec![id];
+                server.disk.has_only_run_standalone |= server.disk.files == Files::Blank;
+            }
             Action::Stop | Action::Kill => server.voters.clear(),
             Action::Wipe => server.disk = Disk::default(),
             Action::SaveLogFirst if !server.voters.is_empty() => {
@@ -157,6 +162,7 @@ impl Model {
                     ensemble: Some(ensemble),
                     is_restored: true,
                     has_stayed_out: false,
+                    has_only_run_standalone: false,
                     ..disk
                 };
             }
@@ -174,7 +180,15 @@ impl Model {
                 ensemble = Some(of_peers.unwrap_or_else(|| self.new_ensemble()));
             }
             let writes = tree.clone();
-            *self.disk_mut(id) = Disk { files: Files::Whole, writes, ensemble, ..Disk::default() };
+            let has_only_run_standalone =
+                self.disk(id).has_only_run_standalone && self.voters_of(id) == [id];
+            *self.disk_mut(id) = Disk {
+                files: Files::Whole,
+                writes,
+                ensemble,
+                has_only_run_standalone,
+                ..Disk::default()
+            };
         }
         for id in self.running() {
             let has_data = |voter: &MyId| !self.writes_of(*voter).is_empty();
@@ -242,8 +256,11 @@ impl Model {
 
     fn is_unsure(&self, id: MyId, present: &[MyId]) -> bool {
         let own = self.disk(id);
+        let has_had_leader =
+            |disk: &Disk| disk.files != Files::Blank && !disk.has_only_run_standalone;
         let has_more = |other: &Disk| {
             (own.files == Files::Blank && other.files != Files::Blank)
+                || (own.has_only_run_standalone && has_had_leader(other))
                 || (own.writes.is_empty() && !other.writes.is_empty())
         };
         if self.servers[&id].kind == ServerKind::Java {

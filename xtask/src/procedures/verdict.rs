@@ -189,6 +189,16 @@ mod tests {
     }
 
     #[test]
+    fn a_disk_that_has_only_run_standalone_is_unsure_beside_a_former_member_without_nodes() {
+        let steps = "stop 1 2 3; wipe 1 2 3; start 1 2; stop 2; standalone 3; stop 3; start 3";
+        let (ours, java) = ("_; _; . .; -; - _ .; -; -1 _ -1", "_; _; . .; -; - _ .; -; . _ .");
+        assert_eq!(harm(steps, ours, java), None);
+        let steps = steps.replace("start 1 2; stop 2", "start 1 2 3; stop 2 3");
+        let [ours, java] = [ours, java].map(|it| it.replace("; . .;", "; . . .;"));
+        assert_eq!(harm(&steps, &ours, &java), Some(Harm::Refusal));
+    }
+
+    #[test]
     fn a_wait_needs_an_unsure_voter_an_absent_one_and_a_log_line() {
         let java = "ab; ab; ab ab";
         assert_eq!(harm("stop 2 3; wipe 2; start 2", "-; -; - -1", java), None);

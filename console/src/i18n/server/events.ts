@@ -191,8 +191,8 @@ export const EVENTS: Catalog = {
       "服务器 {id} 没有数据，且 db.autocreate 为 false",
     ],
     [
-      "server {id:number} is empty or its log ends early, so it may have lost writes",
-      "服务器 {id} 没有数据或日志提前结束，可能丢失了写入",
+      "server {id:number} is empty, has only run standalone or has a log that ends early, so it may have lost writes",
+      "服务器 {id} 没有数据、只以单机模式运行过或日志提前结束，可能丢失了写入",
     ],
     ["{servers:servers} have data of different ensembles", "{servers}的数据属于不同的集群"],
   ],

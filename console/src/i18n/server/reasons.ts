@@ -214,7 +214,10 @@ export const REASONS: Catalog = {
   ],
 
   damage: [
-    ["it is empty, and server {id:number} has history", "本服务器没有数据，而服务器 {id} 有历史"],
+    [
+      "it has had no leader yet, and server {id:number} has history",
+      "本服务器还没有过 Leader，而服务器 {id} 有历史",
+    ],
     [
       "it has never had a node, and server {id:number} has data of another ensemble",
       "本服务器从未有过节点，而服务器 {id} 有另一个集群的数据",

@@ -30,8 +30,8 @@ pub enum Integrity {
     /// The server has promised nothing since its files were made: it is empty, restored from a
     /// backup, or was standalone.
     New,
-    /// The server may have forgotten an acknowledgement: it is empty where another has history, or
-    /// its log ends before what it has recorded.
+    /// The server may have forgotten an acknowledgement: it has had no leader where another has history,
+    /// or its log ends before what it has recorded.
     Unsure,
     /// The server is empty and `db.autocreate` is off: only an established leader may fill it.
     Uninitialized,
@@ -130,8 +130,8 @@ impl EnsembleId {
 /// Why a running member stops trusting its history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum Cause {
-    /// An empty server met one with history.
-    #[error("it is empty, and server {0} has history")]
+    /// A server that is empty, or has only run standalone, met one with history.
+    #[error("it has had no leader yet, and server {0} has history")]
     MetHistory(ServerId),
     /// A server that has only ever had sessions, in an ensemble of its own, met one with data.
     #[error("it has never had a node, and server {0} has data of another ensemble")]

@@ -87,7 +87,7 @@ impl Files {
         match self.open_member(MemberOptions { is_only_voter: true, ..Default::default() }) {
             Err(error) => Some(damage_text(&error)),
             Ok(opened) if opened.recovered.integrity != Integrity::Intact => {
-                Some("this server is new or restored, or its log has lost its end".to_owned())
+                Some("this server is new or restored, has only run standalone, or its log has lost its end".to_owned())
             }
             Ok(opened) if opened.loaded.tree.digest_differs() => {
                 Some("the tree does not have the digest that its files state".to_owned())

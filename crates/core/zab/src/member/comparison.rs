@@ -44,6 +44,13 @@ impl Comparison {
             })?;
             status.digests.iter().find(|(at, _)| *at == zxid).map(|(_, digest)| *digest)
         };
+        // Each standalone server counts from 1 in epoch 0, so such a zxid names one transaction only
+        // among the servers that have the history of one leader.
+        let epoch = present.own.history_end().peer_epoch;
+        let has_same_record = |server, zxid: Zxid| {
+            let has_same_leader = |report: &Report| report.history_end().peer_epoch == epoch;
+            zxid.epoch() > 0 || (epoch > 0 && present.get(server).is_some_and(has_same_leader))
+        };
         let mut quorum = None;
         let mut servers = BTreeMap::new();
         for &(zxid, own) in &own.recent {
@@ -54,6 +61,7 @@ impl Comparison {
                 let differs = |source| digest_of(source, zxid).is_some_and(|other| other != digest);
                 let is_witness = |voter| {
                     digest_of(voter, zxid) == Some(digest)
+                        && has_same_record(voter, zxid)
                         && present.get(voter).and_then(Report::copy_of).is_none_or(differs)
                 };
                 if report.copy_of().is_none() && present.quorums.committed().is_quorum(is_witness) {

@@ -325,7 +325,9 @@ fn waiting_text(
         Integrity::Damaged { .. } => format!("server {id} has damaged data"),
         Integrity::Replaced { .. } => format!("server {id} has data from before a recovery"),
         Integrity::Uninitialized => format!("server {id} is empty and db.autocreate is false"),
-        _ => format!("server {id} is empty or its log ends early, so it may have lost writes"),
+        _ => format!(
+            "server {id} is empty, has only run standalone or has a log that ends early, so it may have lost writes"
+        ),
     };
     let mut reasons: Vec<String> = abstaining.iter().map(reason).collect();
     if !foreign.is_empty() {

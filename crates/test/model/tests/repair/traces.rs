@@ -33,6 +33,23 @@ fn standalone_hosts_do_not_outvote_data() {
 }
 
 #[test]
+fn a_new_disk_that_has_run_standalone_completes_no_quorum() {
+    let fault = Inject(3, WipeAndStandalone);
+    let world = play(&[Crash(1), Write, Crash(2), fault, Start(1), Start(3)]);
+    assert_eq!(served(&world), []);
+    let world = replay(world, &[Start(2)]);
+    assert_eq!(served(&world), VOTERS.map(|id| (id, 0b11)));
+}
+
+#[test]
+fn standalone_data_that_has_lost_the_first_election_outvotes_nobody() {
+    let interrupt = Interrupt { starts: 2, jobs: 4, victim: 2 };
+    let trace = [Start(1), interrupt, Crash(1), Start(2), Start(3), Start(1)];
+    let world = replay(World::standalone([Writes(1); 3]), &trace);
+    assert_eq!(served(&world), VOTERS.map(|id| (id, 0b100)));
+}
+
+#[test]
 fn a_snapshot_that_contradicts_its_digest_is_not_installed() {
     let fault = Inject(2, InMemory(Value));
     let world = play(&[Crash(1), Write, fault, SnapshotAndPurge(2), Start(1)]);

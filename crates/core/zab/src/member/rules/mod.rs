@@ -110,26 +110,30 @@ fn restored_java(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
         .max_by_key(|(server, end)| (*end, *server))
 }
 
-/// Whether this server, which looks for a leader, is empty where another has history.
+/// Whether this server, which looks for a leader, is empty or has only run standalone where another has
+/// history.
 ///
 /// It may be a member whose disk was replaced. Its vote could then elect a leader without the writes
 /// that it once acknowledged. A member that has never had a node leaves its ensemble for one with
 /// data, if that has a leader or if its own has no data anywhere.
 pub(super) fn distrust(voters: &Voters<'_>) -> Option<Cause> {
     let own = voters.own;
-    let is_empty = own.integrity() == Integrity::New && own.history_end() == HistoryEnd::default();
+    let has_had_no_leader = own.integrity() == Integrity::New && own.history_end().peer_epoch == 0;
+    let is_empty = has_had_no_leader && own.history_end().zxid == Zxid::ZERO;
     let has_history = |other: &Report| match other.integrity() {
         Integrity::Intact | Integrity::New => other.history_end().peer_epoch > 0,
         Integrity::Unsure | Integrity::Damaged { .. } | Integrity::Replaced { .. } => true,
         Integrity::Uninitialized => false,
     };
+    // Beside any other voter, a standalone server's data may still be what the ensemble begins with.
+    let would_be_joined = |other: &Report| other.is_intact() && !is_foreign(other, own);
     let has_own_data = |(_, other): (_, &Report)| {
         other.has_data() && other.ensemble().is_some() && !is_foreign(own, other)
     };
     let is_own_unused = voters.absent().is_empty() && !voters.others().any(has_own_data);
     voters.others().find_map(|(server, other)| {
         let may_leave = is_own_unused || other.state != ServerState::Looking;
-        if is_empty && has_history(other) {
+        if has_had_no_leader && has_history(other) && (is_empty || would_be_joined(other)) {
             Some(Cause::MetHistory(server))
         } else if !own.has_data() && is_foreign(own, other) && may_leave {
             Some(Cause::NeverUsed(server))
@@ -143,7 +147,12 @@ pub(super) fn distrust(voters: &Voters<'_>) -> Option<Cause> {
 /// foreign to each other.
 pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
     // An ensemble that has begun without a node has not grown from a standalone server's data.
-    let has_begun_without_it = own.integrity() == Integrity::New
+    let has_had_no_leader = match own.integrity() {
+        Integrity::New => true,
+        Integrity::Unsure => own.history_end().peer_epoch == 0,
+        _ => false,
+    };
+    let has_begun_without_it = has_had_no_leader
         && other.is_intact()
         && other.history_end().peer_epoch > 0
         && other.status.as_ref().is_some_and(|status| status.is_unused);

@@ -113,7 +113,7 @@ fn for_each_table(mut check: impl FnMut([Kind; 3], &Voters<'_>)) {
 #[test]
 fn a_sure_server_with_data_stands_and_gives_up_nothing() {
     for_each_table(|kinds, voters| {
-        if let Kind::Sure(_) | Kind::OtherEnsemble | Kind::Standalone = kinds[0] {
+        if let Kind::Sure(_) | Kind::OtherEnsemble = kinds[0] {
             let decided = (stance(voters, search(false)), distrust(voters));
             assert_eq!(decided, (Stance::Stand, None), "{kinds:?}");
         }
@@ -333,12 +333,25 @@ fn restored_data_stays_out_of_a_java_ensemble_that_was_empty_at_its_election() {
 }
 
 #[test]
-fn only_a_server_without_nodes_gives_up_its_vote_and_only_beside_history() {
+fn standalone_data_stays_out_of_an_ensemble_without_nodes_also_once_it_is_unsure() {
+    let unused = report(ServerId(2), Kind::NeverUsed).unwrap();
+    for integrity in [Integrity::New, Integrity::Unsure] {
+        let mut own = report(ServerId(1), Kind::Standalone).unwrap();
+        own.status.as_mut().unwrap().integrity = integrity;
+        assert!(is_foreign(&unused, &own), "{integrity:?}");
+    }
+}
+
+#[test]
+fn only_a_server_without_nodes_or_a_leader_gives_up_its_vote_and_only_beside_history() {
     use Kind::{Absent, Empty, EmptyJava, NeverUsed, OtherEnsemble, Restored, Standalone};
     for_each_table(|kinds, voters| {
         let others = &kinds[1..];
         let expected = match kinds[0] {
             Empty => others.iter().any(|it| ![Absent, Empty, EmptyJava, Standalone].contains(it)),
+            Standalone => others.iter().any(|it| {
+                matches!(it, Kind::Sure(_) | Kind::GivenWay(_) | Kind::Java(_) | OtherEnsemble)
+            }),
             NeverUsed if others.contains(&Absent) => false,
             NeverUsed => others.iter().any(|it| {
                 matches!(it, Kind::Sure(_) | Kind::Unsure(_) | Kind::GivenWay(_))
@@ -347,6 +360,9 @@ fn only_a_server_without_nodes_gives_up_its_vote_and_only_beside_history() {
             _ => false,
         };
         assert_eq!(distrust(voters).is_some(), expected, "{kinds:?}");
+        if kinds[0] == Standalone && !expected {
+            assert_eq!(stance(voters, search(false)), Stance::Stand, "{kinds:?}");
+        }
     });
 }
 
