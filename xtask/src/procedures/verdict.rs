@@ -190,12 +190,13 @@ mod tests {
 
     #[test]
     fn a_disk_that_has_only_run_standalone_is_unsure_beside_a_former_member_without_nodes() {
-        let steps = "stop 1 2 3; wipe 1 2 3; start 1 2; stop 2; standalone 3; stop 3; start 3";
-        let (ours, java) = ("_; _; . .; -; - _ .; -; -1 _ -1", "_; _; . .; -; - _ .; -; . _ .");
-        assert_eq!(harm(steps, ours, java), None);
-        let steps = steps.replace("start 1 2; stop 2", "start 1 2 3; stop 2 3");
-        let [ours, java] = [ours, java].map(|it| it.replace("; . .;", "; . . .;"));
-        assert_eq!(harm(&steps, &ours, &java), Some(Harm::Refusal));
+        let alone = "stop 1 2 3; wipe 1 2 3; start 1 2; stop 2; standalone 3; stop 3; start 3";
+        let seen = "_; _; -; . .; -; - _ .; -";
+        assert_eq!(harm(alone, &format!("{seen}; -1 _ -1"), &format!("{seen}; . _ .")), None);
+        let joined = "stop 1 2 3; wipe 1 2 3; start 1 2 3; stop 2 3; standalone 3; stop 3; start 3";
+        let seen = "_; _; -; . .; . . .; -; - _ .; -";
+        let found = harm(joined, &format!("{seen}; -1 _ -1"), &format!("{seen}; . _ ."));
+        assert_eq!(found, Some(Harm::Refusal));
     }
 
     #[test]
