@@ -256,11 +256,18 @@ impl Model {
 
     fn is_unsure(&self, id: MyId, present: &[MyId]) -> bool {
         let own = self.disk(id);
-        let has_had_leader =
-            |disk: &Disk| disk.files != Files::Blank && !disk.has_only_run_standalone;
+        let would_be_joined = |voter: &MyId| {
+            let other = self.disk(*voter);
+            // Java tells neither of a short log nor that it has never had a node.
+            let is_intact_and_akin = self.servers[voter].kind == ServerKind::Java
+                || (other.files == Files::Whole
+                    && (own.writes.is_empty() || !other.writes.is_empty()));
+            let has_had_leader =
+                other.files != Files::Blank && !other.has_only_run_standalone && !other.is_restored;
+            has_had_leader && is_intact_and_akin
+        };
         let has_more = |other: &Disk| {
             (own.files == Files::Blank && other.files != Files::Blank)
-                || (own.has_only_run_standalone && has_had_leader(other))
                 || (own.writes.is_empty() && !other.writes.is_empty())
         };
         if self.servers[&id].kind == ServerKind::Java {
@@ -269,6 +276,7 @@ impl Model {
         }
         own.files == Files::ShortLog
             || own.has_met_data
+            || (own.has_only_run_standalone && present.iter().any(would_be_joined))
             || present.iter().any(|it| has_more(self.disk(*it)))
     }
 

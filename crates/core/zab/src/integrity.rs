@@ -6,7 +6,8 @@
 //!                 Uninitialized ──┴──has a leader's history (currentEpoch is written)── Damaged, Replaced
 //! ```
 //!
-//! The vote of a server that is neither intact nor new counts only when every voter is present.
+//! The vote of a server that is neither intact nor new counts only when every voter is present. It
+//! may also stand against a quorum with a Java voter, which needs no help to elect a leader.
 //!
 //! Such a server then votes for the best history among them. If it votes only in a proposed server
 //! list, it waits for the voters of both lists. A new server counts only among other new ones.

@@ -161,7 +161,7 @@ pub enum Notice {
     },
     /// This server has begun to ignore the votes of that one.
     Ignores(ServerId, Ignored),
-    /// No absent voter can have more, so this server votes for the best history although it is not intact.
+    /// No voter is left to wait for, so this server votes for the best history although it is not intact.
     Supports {
         /// The server with the best history.
         candidate: ServerId,

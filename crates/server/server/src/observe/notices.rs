@@ -259,7 +259,7 @@ fn of_member(metrics: &Metrics, events: &Events, status: &Status, notice: &membe
             info!("Ignoring the vote of {}: {why}", server(members, *from))
         }
         member::Notice::Supports { candidate, zxid } => info!(
-            "No absent voter can have more, and {} has the best history, up to {zxid}: voting for it",
+            "The election waits for no other voter, and {} has the best history, up to {zxid}: voting for it",
             server(members, *candidate)
         ),
         member::Notice::RecoveredSeparately(rival) => log_event!(

@@ -313,9 +313,21 @@ fn chosen_history(voters: &Voters<'_>) -> Option<(ServerId, HistoryEnd)> {
     chosen.max_by_key(|(_, end)| *end)
 }
 
-/// The best history, if every voter is present and of one ensemble.
+/// Whether a quorum with a Java voter is about to elect a leader, or has elected this server. Java
+/// does not tell that it has lost writes, so that quorum may lack some that this server has.
+fn may_elect_with_java(voters: &Voters<'_>) -> bool {
+    let elects = |report: &Report| {
+        let is_open =
+            |(candidate, _)| report.state == ServerState::Looking || candidate == voters.me;
+        report.integrity().may_vote() && report.vote.is_some_and(is_open)
+    };
+    voters.is_quorum(elects) && voters.others().any(|(_, it)| it.status.is_none() && elects(it))
+}
+
+/// The best history, if every voter is present and of one ensemble. If that of this server is the best
+/// present one, it does not leave the election to a quorum with Java either.
 fn best_history(voters: &Voters<'_>, has_oracle: bool) -> Option<(ServerId, HistoryEnd)> {
-    if !voters.absent().is_empty() || !foreign(voters).is_empty() {
+    if !foreign(voters).is_empty() {
         return None;
     }
     let histories = voters.iter().filter_map(|(server, report)| {
@@ -323,6 +335,10 @@ fn best_history(voters: &Voters<'_>, has_oracle: bool) -> Option<(ServerId, Hist
         voters.quorums.may_lead(candidate).then_some((end, report.is_intact(), candidate))
     });
     let (best, _, candidate) = histories.max()?;
+    let must_stand = candidate == voters.me && may_elect_with_java(voters);
+    if !voters.absent().is_empty() && !must_stand {
+        return None;
+    }
     // An old vote for a history that is lost since then hides what its sender has.
     let of_candidate = voters.get(candidate).filter(|report| report.status.is_some());
     if of_candidate.is_some_and(|report| report.history(candidate) < Some((candidate, best))) {

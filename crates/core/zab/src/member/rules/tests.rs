@@ -140,6 +140,42 @@ fn an_unsure_server_votes_only_with_all_present_and_only_for_the_best_history() 
 }
 
 #[test]
+fn an_unsure_server_with_data_does_not_leave_the_election_to_a_java_quorum_with_less() {
+    let quorums = Quorums::new(Verifier::majority((1..=5).map(ServerId)).unwrap());
+    let own = report(ServerId(1), Kind::Unsure(3)).unwrap();
+    let beside = |java: Report, count| {
+        let mut reports = Reports::default();
+        (2..).take(count).for_each(|server| reports.record(ServerId(server), java.clone()));
+        stance(&reports.voters(&quorums, ServerId(1), &own), search(true))
+    };
+    let empty = report(ServerId(2), Kind::EmptyJava).unwrap();
+    let repeats = Report { vote: Some((ServerId(1), end(3))), ..empty.clone() };
+    assert_eq!(beside(empty.clone(), 2), Stance::Abstain);
+    assert_eq!(beside(empty, 3), Stance::Second(ServerId(1), end(3)));
+    let follows = Report { state: ServerState::Following, ..repeats.clone() };
+    for java in [repeats, follows, report(ServerId(2), Kind::Java(2)).unwrap()] {
+        assert_eq!(beside(java, 3), Stance::Second(ServerId(1), end(3)));
+    }
+    assert_eq!(beside(report(ServerId(2), Kind::Java(4)).unwrap(), 3), Stance::Abstain);
+}
+
+#[test]
+fn an_unsure_server_stands_against_a_quorum_with_less_only_if_a_java_voter_is_among_them() {
+    use Kind::{EmptyJava, Sure};
+    let quorums = Quorums::new(Verifier::majority((1..=5).map(ServerId)).unwrap());
+    let own = report(ServerId(1), Kind::Unsure(3)).unwrap();
+    let beside = |kinds: [Kind; 3]| {
+        let mut reports = Reports::default();
+        for (server, kind) in (2..).map(ServerId).zip(kinds) {
+            reports.record(server, report(server, kind).unwrap());
+        }
+        stance(&reports.voters(&quorums, ServerId(1), &own), search(true))
+    };
+    assert_eq!(beside([Sure(1), EmptyJava, EmptyJava]), Stance::Second(ServerId(1), end(3)));
+    assert_eq!(beside([Sure(1), Sure(1), Sure(1)]), Stance::Abstain);
+}
+
+#[test]
 fn with_all_present_the_best_readable_history_of_the_ensemble_gets_a_quorum() {
     let counter = |kind| match kind {
         Kind::Sure(at) | Kind::Unsure(at) | Kind::Java(at) => Some(at),
