@@ -96,7 +96,7 @@ impl Report {
     }
 
     /// The highest epoch that the voter is known to have promised.
-    fn accepted(&self) -> Epoch {
+    pub(super) fn accepted(&self) -> Epoch {
         match &self.status {
             Some(status) => status.accepted,
             None => Epoch(self.history_end().peer_epoch.try_into().unwrap_or(0)),

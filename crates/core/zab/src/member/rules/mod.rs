@@ -149,7 +149,8 @@ pub(super) fn is_foreign(other: &Report, own: &Report) -> bool {
     // An ensemble that has begun without a node has not grown from a standalone server's data.
     let has_had_no_leader = match own.integrity() {
         Integrity::New => true,
-        Integrity::Unsure => own.history_end().peer_epoch == 0,
+        // One that has accepted an epoch may be in the middle of receiving that leader's history.
+        Integrity::Unsure => own.accepted() == Epoch::ZERO,
         _ => false,
     };
     let has_begun_without_it = has_had_no_leader

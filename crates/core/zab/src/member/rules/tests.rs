@@ -379,6 +379,16 @@ fn standalone_data_stays_out_of_an_ensemble_without_nodes_also_once_it_is_unsure
 }
 
 #[test]
+fn a_member_without_nodes_does_not_give_way_to_an_emptied_one_that_is_being_filled() {
+    let mut filled = report(ServerId(2), Kind::Standalone).unwrap();
+    let status = filled.status.as_mut().unwrap();
+    (status.integrity, status.accepted) = (Integrity::Unsure, Epoch(4));
+    filled.state = ServerState::Following;
+    let all = [report(ServerId(1), Kind::NeverUsed), Some(filled), None];
+    assert_eq!(with_reports(all, distrust), None);
+}
+
+#[test]
 fn only_a_server_without_nodes_or_a_leader_gives_up_its_vote_and_only_beside_history() {
     use Kind::{Absent, Empty, EmptyJava, NeverUsed, OtherEnsemble, Restored, Standalone};
     for_each_table(|kinds, voters| {
